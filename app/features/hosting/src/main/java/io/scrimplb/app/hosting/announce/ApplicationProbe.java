@@ -7,6 +7,7 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.transport.Prober;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,6 +45,10 @@ final class ApplicationProbe implements AutoCloseable {
     // Accessed only on the worker thread.
     private final Set<String> reported = new HashSet<>();
     private final Map<Application, InetSocketAddress> places = new LinkedHashMap<>();
+
+    /** The addresses that were tried for each application that has responded. */
+    private final Map<Application, List<InetSocketAddress>> responded = new HashMap<>();
+
     private Worker.Scheduled repetition = Worker.Scheduled.NONE;
 
     /**
@@ -65,7 +70,8 @@ final class ApplicationProbe implements AutoCloseable {
     }
 
     /**
-     * Probes the applications asynchronously.
+     * Probes the applications asynchronously. If the list has changed, an application that has already responded is
+     * skipped, so that a change of one application does not connect to all others.
      *
      * @param follow whether to keep checking afterwards, in case an application starts listening on a different address
      */
@@ -74,8 +80,16 @@ final class ApplicationProbe implements AutoCloseable {
             repetition.cancel();
             // Forget only the applications that were removed. The others keep their last known address, in case they
             // are restarting and miss this probe.
-            places.keySet().retainAll(applications);
-            search(applications, applications, follow, true);
+            Set<Application> all = new HashSet<>(applications);
+            if (all.equals(places.keySet())) {
+                responded.clear();
+            }
+            places.keySet().retainAll(all);
+            responded.keySet().retainAll(all);
+            Set<Application> wanted = applications.stream()
+                    .filter(application -> !addresses.apply(application).equals(responded.get(application)))
+                    .collect(Collectors.toSet());
+            search(applications, wanted, follow, true);
         });
     }
 
@@ -93,12 +107,12 @@ final class ApplicationProbe implements AutoCloseable {
                         .noneMatch(address -> probe(application, address) == Prober.Result.LISTENING);
     }
 
-    private void search(List<Application> all, List<Application> wanted, boolean follow, boolean first) {
-        Map<Application, InetSocketAddress> before = Map.copyOf(places);
-        List<Application> open = all.stream()
+    private void search(List<Application> all, Set<Application> wanted, boolean follow, boolean first) {
+        Map<Application, InetSocketAddress> before = new HashMap<>(places);
+        Set<Application> open = all.stream()
                 .filter(application ->
                         (wanted.contains(application) || (follow && hasLeft(application))) && !locate(application))
-                .toList();
+                .collect(Collectors.toSet());
         if (first || !before.equals(places)) {
             located.accept(Map.copyOf(places));
         }
@@ -149,11 +163,13 @@ final class ApplicationProbe implements AutoCloseable {
             places.put(application, tried.get(0));
             return true;
         }
+        responded.remove(application);
         String reason = null;
         for (InetSocketAddress address : tried) {
             Prober.Result result = probe(application, address);
             if (result == Prober.Result.LISTENING) {
                 reported.remove(place(application));
+                responded.put(application, tried);
                 places.put(application, address);
                 return true;
             }

@@ -55,6 +55,31 @@ final class ApplicationProbeTest {
     }
 
     @Test
+    void aChangeProbesOnlyNewAndSilentApplications() {
+        Application blog = reachedAt(1, "blog");
+        Application silent = reachedAt(2, "silent");
+        Application shop = reachedAt(3, "shop");
+        List<Integer> ports = new ArrayList<>();
+        ManualWorker worker = new ManualWorker();
+        try (ApplicationProbe probe = new ApplicationProbe(
+                asked -> List.of(new InetSocketAddress("127.0.0.1", asked.applicationPort())),
+                located -> {},
+                (addresses, limit) -> {
+                    int port = addresses.get(0).getPort();
+                    ports.add(port);
+                    return Map.of(addresses.get(0), port == 2 ? Prober.Result.REFUSED : Prober.Result.LISTENING);
+                },
+                worker)) {
+            probe.check(List.of(blog, silent), false);
+            probe.check(List.of(blog, silent, shop), false);
+            probe.check(List.of(blog, shop), false);
+            worker.runDue();
+
+            assertThat(ports).containsExactly(1, 2, 2, 3);
+        }
+    }
+
+    @Test
     void anApplicationThatStartsLaterIsFoundWhereItListensWithOneConnectionAttempt() throws IOException {
         int port = RefusingAddress.portForLater();
         Application blog = reachedAt(port, "blog");
