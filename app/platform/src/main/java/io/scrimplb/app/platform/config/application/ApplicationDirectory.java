@@ -443,8 +443,10 @@ public final class ApplicationDirectory {
         String name = file.toString();
         InlinedFiles inlined = InlinedFiles.within(directory, problems);
         // A file with only comments defines nothing. A blank one is an error, because it may be half written.
-        List<Values> decoded = source.filter(
-                        text -> text.isBlank() || !DocumentParser.hasNoContent(text, DocumentParser.isYaml(name)))
+        // Most files begin with a key, and need not be parsed twice to find that out.
+        List<Values> decoded = source.filter(text -> text.isBlank()
+                        || Character.isLetter(text.charAt(0))
+                        || !DocumentParser.hasNoContent(text, DocumentParser.isYaml(name)))
                 .flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
                 .map(root -> decode(file, root, inlined, allowed, problems))
                 .orElse(List.of());
