@@ -5,13 +5,16 @@ import io.netty.handler.codec.DateFormatter;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.ResponseHead;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Parses the headers that a script writes and converts them to an HTTP response head (RFC 3875, 6). */
 final class CgiHead {
@@ -31,12 +34,6 @@ final class CgiHead {
      */
     private static final Pattern STRAY_WORD = Pattern.compile("\\p{Graph}+\r?");
 
-    /** The headers with which a script asks Apache or lighttpd to send a file. */
-    private static final Pattern SENDFILE = Pattern.compile("(?i)x-sendfile.*|x-lighttpd-send-.*");
-
-    /** The headers that are addressed to the web server. Some contain internal paths, so clients must not see them. */
-    private static final Pattern FOR_SERVER = Pattern.compile(SENDFILE.pattern() + "|x-accel-.*|status");
-
     /**
      * The script's response headers that are kept when {@code X-Accel-Redirect} sends a file. The list is that of
      * nginx, plus headers that protect private files.
@@ -51,8 +48,20 @@ final class CgiHead {
             "x-content-type-options");
 
     private final List<HttpHeader> headers = new ArrayList<>();
-    private final StringBuilder line = new StringBuilder();
+    private final List<HttpHeader> forClient = new ArrayList<>();
 
+    /** The start of a line whose end has not arrived yet. */
+    private final StringBuilder line = new StringBuilder(0);
+
+    // The first value of each header that we act on.
+    private @Nullable String status;
+    private @Nullable String length;
+    private @Nullable String redirect;
+    private @Nullable String buffering;
+
+    private boolean hasLocation;
+    private boolean hasDate;
+    private boolean asksForSendfile;
     private int bytes;
     private boolean complete;
 
@@ -63,22 +72,28 @@ final class CgiHead {
      */
     void read(ByteBuf output) {
         while (!complete && output.isReadable()) {
-            char next = (char) output.readUnsignedByte();
-            if (++bytes > MAX_BYTES) {
+            int before = output.bytesBefore((byte) '\n');
+            int taken = before < 0 ? output.readableBytes() : before + 1;
+            bytes += taken;
+            if (bytes > MAX_BYTES) {
                 throw new IllegalArgumentException("it is larger than " + MAX_BYTES / 1024 + " KiB");
             }
-            if (next != '\n') {
-                line.append(next);
-            } else if (line.toString().isBlank()) {
-                complete = true;
+            String text = output.readString(before < 0 ? taken : before, StandardCharsets.ISO_8859_1);
+            if (before < 0) {
+                line.append(text);
             } else {
-                add(line.toString());
+                output.skipBytes(1);
+                add(line.isEmpty() ? text : line + text);
                 line.setLength(0);
             }
         }
     }
 
     private void add(String text) {
+        if (text.isBlank()) {
+            complete = true;
+            return;
+        }
         int colon = text.indexOf(':');
         if (colon < 0) {
             if (STRAY_WORD.matcher(text).matches()) {
@@ -95,6 +110,24 @@ final class CgiHead {
             throw new IllegalArgumentException("its status is " + header.value());
         }
         headers.add(header);
+        String name = header.name().toLowerCase(Locale.ROOT);
+        switch (name) {
+            case "status" -> status = Objects.requireNonNullElse(status, header.value());
+            case "content-length" -> length = length == null ? header.value() : "";
+            case "x-accel-redirect" -> redirect = Objects.requireNonNullElse(redirect, header.value());
+            case "x-accel-buffering" -> buffering = Objects.requireNonNullElse(buffering, header.value());
+            case "location" -> hasLocation = true;
+            case "date" -> hasDate = true;
+            default -> {}
+        }
+        // With these headers, a script asks Apache or lighttpd to send a file.
+        boolean sendfile = name.startsWith("x-sendfile") || name.startsWith("x-lighttpd-send-");
+        asksForSendfile |= sendfile;
+        // Some of the headers that are addressed to the web server contain internal paths, so clients must not see
+        // them.
+        if (!(sendfile || name.startsWith("x-accel-") || name.equals("status") || LocalReply.isReserved(header))) {
+            forClient.add(header);
+        }
     }
 
     boolean isComplete() {
@@ -106,47 +139,40 @@ final class CgiHead {
     }
 
     int status() {
-        return HttpHeader.first(headers, "Status")
-                .map(status -> Integer.parseInt(status.substring(0, 3)))
-                .orElse(HttpHeader.first(headers, "Location").isPresent() ? 302 : 200);
+        if (status != null) {
+            return Integer.parseInt(status, 0, 3, 10);
+        }
+        return hasLocation ? 302 : 200;
     }
 
     /** Returns the length to announce to the client. A length that is invalid or repeated counts as unknown. */
     long contentLength() {
-        int status = status();
-        if (status == 205) {
+        if (status() == 205) {
             return 0;
         }
-        List<HttpHeader> lengths =
-                headers.stream().filter(header -> header.is("Content-Length")).toList();
-        return status != 204
-                        && lengths.size() == 1
-                        && LENGTH.matcher(lengths.get(0).value()).matches()
-                ? Long.parseLong(lengths.get(0).value())
+        return status() != 204 && length != null && LENGTH.matcher(length).matches()
+                ? Long.parseLong(length)
                 : UNKNOWN_LENGTH;
     }
 
     Optional<String> internalRedirect() {
-        return HttpHeader.first(headers, "X-Accel-Redirect");
+        return Optional.ofNullable(redirect);
     }
 
     boolean allowsBuffering() {
-        return !HttpHeader.first(headers, "X-Accel-Buffering").orElse("").equalsIgnoreCase("no");
+        return !"no".equalsIgnoreCase(buffering);
     }
 
     boolean asksForSendfile() {
-        return headers.stream()
-                .anyMatch(header -> SENDFILE.matcher(header.name()).matches());
+        return asksForSendfile;
     }
 
     List<HttpHeader> headersForClient() {
-        List<HttpHeader> sent = new ArrayList<>(headers);
-        sent.removeIf(header -> LocalReply.isReserved(header)
-                || FOR_SERVER.matcher(header.name()).matches());
-        if (HttpHeader.first(sent, "Date").isEmpty()) {
-            sent.add(new HttpHeader("Date", DateFormatter.format(new Date())));
+        if (!hasDate) {
+            hasDate = true;
+            forClient.add(new HttpHeader("Date", DateFormatter.format(new Date())));
         }
-        return sent;
+        return forClient;
     }
 
     List<HttpHeader> headersForFile() {

@@ -12,7 +12,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 
 /**
  * Builds the CGI variables for a request (RFC 3875, 4.1). The values follow nginx and Caddy wherever those two servers
@@ -20,13 +19,8 @@ import java.util.regex.Pattern;
  */
 final class CgiVariables {
 
-    /**
-     * Matches the header names that are passed to scripts; other headers are dropped.
-     *
-     * <p>PHP sees {@code X_Real_IP}, {@code X.Real.IP} and {@code X-Real-IP} as the same variable. Allowing underscores
-     * or dots would therefore let a client forge a header that the load balancer sets.
-     */
-    private static final Pattern SAFE_NAME = Pattern.compile("[a-z0-9-]+");
+    /** Leaves room for the variables of a browser's request, so that the map need not grow. */
+    private static final int CAPACITY = 64;
 
     /**
      * Request headers that are not passed to scripts.
@@ -47,7 +41,7 @@ final class CgiVariables {
      *     body
      */
     static Map<String, String> of(RequestInfo request, ScriptContext context, PhpScript script, long bodyBytes) {
-        Map<String, String> variables = new LinkedHashMap<>();
+        Map<String, String> variables = new LinkedHashMap<>(CAPACITY);
         variables.put("GATEWAY_INTERFACE", "CGI/1.1");
         // WordPress puts index.php into its permalinks unless the server name mentions a server that it knows, such as
         // nginx or Apache. We mention nginx because, like nginx, we ignore rewrite rules in .htaccess files.
@@ -76,7 +70,7 @@ final class CgiVariables {
     private static void addHeaders(Map<String, String> variables, RequestInfo request) {
         for (HttpHeader header : request.headers()) {
             String name = header.name().toLowerCase(Locale.ROOT);
-            if (SAFE_NAME.matcher(name).matches() && !DROPPED.contains(name) && !IdentityHeaders.isInternal(name)) {
+            if (isSafe(name) && !DROPPED.contains(name) && !IdentityHeaders.isInternal(name)) {
                 String separator = name.equals("cookie") ? "; " : ", ";
                 variables.merge(
                         "HTTP_" + name.toUpperCase(Locale.ROOT).replace('-', '_'),
@@ -84,6 +78,22 @@ final class CgiVariables {
                         (earlier, later) -> earlier + separator + later);
             }
         }
+    }
+
+    /**
+     * Returns whether a lower-case header name is passed to scripts; other headers are dropped.
+     *
+     * <p>PHP sees {@code X_Real_IP}, {@code X.Real.IP} and {@code X-Real-IP} as the same variable. Allowing underscores
+     * or dots would therefore let a client forge a header that the load balancer sets.
+     */
+    private static boolean isSafe(String name) {
+        for (int i = 0; i < name.length(); i++) {
+            char c = name.charAt(i);
+            if ((c < 'a' || c > 'z') && (c < '0' || c > '9') && c != '-') {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static void addConnection(Map<String, String> variables, RequestInfo request, ScriptContext context) {
