@@ -2,6 +2,7 @@ package io.scrimplb.app.files.php;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.scrimplb.io.IoErrorText;
@@ -43,6 +44,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
     private int unsentBytes;
 
     private long surplusBytes;
+    private boolean deliveryDue;
 
     // State of the FastCGI record that is currently being read.
     private int type;
@@ -76,32 +78,44 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
             inPool = php.enterPool(call, channel, this::retryStorage);
             channel.pipeline().addLast(this);
             channel.config().setAutoRead(true);
-            send(beginning);
+            var unused = channel.write(beginning);
+            sendBody();
         });
     }
 
-    /** Write failures are ignored, because the server may respond without reading the whole request. */
-    private void send(ByteBuf records) {
-        unsentBytes = records.capacity();
-        var unused = Objects.requireNonNull(server).writeAndFlush(records).addListener(written -> {
-            unsentBytes = 0;
-            if (written.isSuccess()) {
-                sendBody();
-            }
-        });
-    }
-
+    /**
+     * Sends the next piece of the body, and the end of the request as soon as it is known, so that a small request takes
+     * one system call. Write failures are ignored, because the server may respond without reading the whole request.
+     */
     private void sendBody() {
+        Channel channel = Objects.requireNonNull(server);
         try {
-            ByteBuffer piece = requestBody.poll();
+            ByteBuf piece = requestBody.poll();
+            ChannelFuture written = null;
             if (piece != null) {
-                send(FastCgiRecords.input(piece));
-            } else if (requestBody.isEmpty()) {
-                var unused = Objects.requireNonNull(server).writeAndFlush(FastCgiRecords.input(ByteBuffer.allocate(0)));
+                unsentBytes = piece.capacity();
+                written = channel.write(FastCgiRecords.input(piece));
             }
-            scheduleDelivery();
+            boolean last = requestBody.isEmpty();
+            if (last) {
+                written = channel.write(FastCgiRecords.endOfInput());
+            }
+            channel.flush();
+            if (written != null) {
+                var unused = written.addListener(result -> sent(result.isSuccess() && !last));
+            }
+            if (piece != null || !last) {
+                scheduleDelivery();
+            }
         } catch (IOException e) {
             fail("cannot read an upload from its temporary file (" + IoErrorText.text(e) + ")");
+        }
+    }
+
+    private void sent(boolean proceed) {
+        unsentBytes = 0;
+        if (proceed) {
+            sendBody();
         }
     }
 
@@ -124,7 +138,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
             ByteBuf content = in.readSlice(Math.min(contentLeft, in.readableBytes()));
             contentLeft -= content.readableBytes();
             if (type == STDOUT) {
-                response.add(content);
+                response.add(content, in.readableBytes());
                 surplusBytes += content.readableBytes();
                 if (surplusBytes > MAX_SURPLUS_BYTES) {
                     disconnect();
@@ -143,7 +157,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
 
     private void beginRecord() {
         type = header.get(1);
-        contentLeft = Short.toUnsignedInt(header.getShort(4));
+        contentLeft = Short.toUnsignedInt(header.getShort(FastCgiRecords.LENGTH_OFFSET));
         paddingLeft = Byte.toUnsignedInt(header.get(6));
         if (header.get(0) != FastCgiRecords.VERSION) {
             fail("the server does not speak FastCGI; correct files.php");
@@ -159,8 +173,12 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
     }
 
     private void scheduleDelivery() {
-        if (!call.isClosed()) {
-            call.execute(this::deliver);
+        if (!call.isClosed() && !deliveryDue) {
+            deliveryDue = true;
+            call.execute(() -> {
+                deliveryDue = false;
+                deliver();
+            });
         }
     }
 
@@ -182,8 +200,9 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
 
     private void reportMemory() {
         if (!response.isRedirected()) {
-            call.holdBuffers(unsentBytes);
-            call.holdMemory(Footprint.SOCKET + requestBody.memoryBytes() + response.memoryBytes());
+            long direct = requestBody.directBytes() + response.directBytes();
+            call.holdBuffers(unsentBytes + direct);
+            call.holdMemory(Footprint.SOCKET + requestBody.memoryBytes() + response.memoryBytes() - direct);
         }
     }
 

@@ -3,12 +3,14 @@ package io.scrimplb.app.files.php;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.RecvByteBufAllocator;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.disk.TemporaryFiles;
@@ -60,6 +62,10 @@ public final class PhpServer {
     private static final Logger log = LoggerFactory.getLogger(PhpServer.class);
 
     private static final int MAX_LINE_CHARS = 1_000;
+
+    /** The first read takes a typical page whole. Each read is delivered before the next, so a fast client causes no pause. */
+    private static final RecvByteBufAllocator READS =
+            new AdaptiveRecvByteBufAllocator(2048, 32 * 1024, Spool.MEMORY_BYTES).maxMessagesPerRead(1);
 
     private final String application;
     private final SocketAddress address;
@@ -209,6 +215,7 @@ public final class PhpServer {
                 .option(ChannelOption.AUTO_CLOSE, false)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, READS)
                 .handler(new ChannelInboundHandlerAdapter());
     }
 

@@ -9,14 +9,16 @@ import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.LocalReply;
 import java.io.IOException;
 import java.net.HttpURLConnection;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns the output of a script into the response. Output is forwarded as soon as the client can take it, so streaming
- * works. Output that the client cannot take yet is spooled, so that the script can finish.
+ * works. Output that a slow client cannot take yet is spooled, so that the script can finish.
  *
  * <p>{@link #deliver} writes to the client and must be run through {@code LoopCall.execute}. The other methods may be
  * called directly from a channel handler.
@@ -41,9 +43,11 @@ final class ScriptResponse {
     private final Spool body;
     private final Runnable progress;
     private final CgiHead head = new CgiHead();
+    private final ClientPace pace = new ClientPace();
 
     private Output output = Output.OPEN;
     private long bodyLeft = CgiHead.UNKNOWN_LENGTH;
+    private @Nullable Future<?> patience;
     private boolean headSent;
     private boolean redirected;
 
@@ -61,8 +65,10 @@ final class ScriptResponse {
     /**
      * Adds a chunk of the script's output to the response. Any bytes beyond the expected length of the body are left
      * unread in {@code content}.
+     *
+     * @param followingBytes see {@link Spool#add}
      */
-    void add(ByteBuf content) {
+    void add(ByteBuf content, int followingBytes) {
         if (output == Output.OPEN && !head.isComplete()) {
             readHead(content);
         }
@@ -74,7 +80,7 @@ final class ScriptResponse {
             length = (int) Math.min(length, bodyLeft);
             bodyLeft -= length;
         }
-        body.add(content.readSlice(length).nioBuffer());
+        body.add(content.readSlice(length), followingBytes);
         if (bodyLeft == 0) {
             output = Output.COMPLETE;
         }
@@ -88,7 +94,8 @@ final class ScriptResponse {
         }
         if (head.isComplete()) {
             boolean empty = call.request().method().equals("HEAD")
-                    || List.of(204, 304).contains(head.status())
+                    || head.status() == 204
+                    || head.status() == 304
                     || head.internalRedirect().isPresent();
             bodyLeft = empty ? 0 : head.contentLength();
             reportWhetherScriptRan(content);
@@ -159,6 +166,10 @@ final class ScriptResponse {
         return head.memoryBytes() + body.memoryBytes();
     }
 
+    long directBytes() {
+        return body.directBytes();
+    }
+
     /** Sends as much output as the client can accept. Must run through {@code call.execute}. */
     void deliver() {
         if (redirected || call.isClosed()) {
@@ -204,18 +215,19 @@ final class ScriptResponse {
 
     private void deliverBody() throws IOException {
         while (call.isWritable()) {
-            ByteBuffer piece = body.poll();
+            ByteBuf piece = body.poll();
             if (piece == null) {
                 break;
             }
+            pace.countTaken(piece.readableBytes(), System.nanoTime());
             call.write(piece);
         }
         if (call.isClosed()) {
             return;
         }
         if (!body.isEmpty()) {
-            if (head.allowsBuffering()) {
-                body.spill();
+            if (body.isFull() && head.allowsBuffering()) {
+                spillUnlessClientIsFast();
             }
             if (!call.isWritable()) {
                 call.runWhenWritable(progress);
@@ -227,8 +239,20 @@ final class ScriptResponse {
         }
     }
 
+    private void spillUnlessClientIsFast() {
+        long leftNanos = pace.patienceNanos(System.nanoTime());
+        if (leftNanos == 0) {
+            body.spill();
+        } else if (patience == null || patience.isDone()) {
+            patience = call.eventLoop().schedule(() -> call.execute(progress), leftNanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
     /** Discards the spooled output after the call has closed. */
     void close() {
+        if (patience != null) {
+            patience.cancel(false);
+        }
         body.close();
         if (output == Output.OPEN) {
             output = Output.FAILED;

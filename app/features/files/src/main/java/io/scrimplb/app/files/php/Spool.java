@@ -7,7 +7,6 @@ import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.loop.TightAllocator;
 import java.io.EOFException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -18,18 +17,16 @@ import org.jspecify.annotations.Nullable;
  * A queue of bytes that overflows from memory into a temporary file. No method blocks. At most one disk operation is in
  * progress at a time, and the listener is called when it ends.
  *
- * <p>All buffers are unpooled heap buffers, so they do not need to be released.
+ * <p>Data is kept in direct buffers, which sockets and files can use without a further copy. There is less direct memory
+ * than heap, so the heap is used while many transfers hold data.
  */
 final class Spool {
 
     /** The amount of data that may wait in memory. Most forms and pages are smaller, and never touch the disk. */
     static final int MEMORY_BYTES = 64 * 1024;
 
-    /** Maximum size of a piece returned by {@link #poll}. A piece fits in one FastCGI record. */
-    private static final int PIECE_BYTES = 60 * 1024;
-
     /**
-     * Replaces {@code MEMORY_BYTES} and {@code PIECE_BYTES} while memory is scarce. The smaller buffers slow transfers
+     * Replaces the size of the memory buffer and of a piece while memory is scarce. The smaller buffers slow transfers
      * down, which is better than having to abort them for lack of memory.
      */
     static final int SCARCE_BYTES = 8 * 1024;
@@ -42,18 +39,15 @@ final class Spool {
 
     // The queued bytes are stored in three parts, oldest first: 'loaded' (read back from the file), 'file', and 'tail'
     // (not yet written to the file).
-    private @Nullable ByteBuf loaded;
+    private ByteBuf loaded = Unpooled.EMPTY_BUFFER;
     private TemporaryFiles.@Nullable TemporaryFile file;
     private ByteBuf tail = Unpooled.EMPTY_BUFFER;
 
     private long readPosition;
     private long writePosition;
 
-    /**
-     * The size of the background read or write in progress, or 0 for none. No other thread may access the file during
-     * that operation.
-     */
-    private int busyBytes;
+    /** The buffer of the read or write in progress, if any. No other thread may access the file during that operation. */
+    private ByteBuf busy = Unpooled.EMPTY_BUFFER;
 
     /** The memory usage that this spool last reported to {@code TemporaryFiles}. */
     private long countedBytes;
@@ -84,17 +78,30 @@ final class Spool {
     /**
      * Copies {@code data} into the spool's memory buffer. The caller must stop adding data while {@link #isFull} is
      * true.
+     *
+     * @param followingBytes roughly how much the caller is about to add, so that one buffer can take all of it
      */
-    void add(ByteBuffer data) {
-        maxTailBytes = temporary.isMemoryScarce() ? SCARCE_BYTES : MEMORY_BYTES;
-        if (tail.writableBytes() < data.remaining()) {
-            // Use a new buffer, because pieces of the old one may still be in use.
+    void add(ByteBuf data, int followingBytes) {
+        maxTailBytes = temporary.isMemoryScarce()
+                ? SCARCE_BYTES
+                : (int) Math.max(MEMORY_BYTES, Math.min(writePosition / 2, diskBytes()));
+        if (tail.writableBytes() < data.readableBytes()) {
             int waiting = tail.readableBytes();
-            int capacity = Math.max(waiting + data.remaining(), Math.min(2 * waiting, 2 * MEMORY_BYTES));
-            tail = allocate(capacity).writeBytes(tail);
+            int expected =
+                    writePosition == 0 ? Math.min(2 * waiting, 2 * maxTailBytes) : maxTailBytes + data.readableBytes();
+            moveTail(Math.max(waiting + data.readableBytes() + followingBytes, expected));
         }
         tail.writeBytes(data);
         countMemory();
+    }
+
+    private void moveTail(int capacity) {
+        ByteBuf former = tail;
+        tail = (temporary.isMemoryScarce()
+                        ? Unpooled.wrappedBuffer(new byte[capacity]).clear()
+                        : direct(capacity))
+                .writeBytes(former);
+        former.release();
     }
 
     private void countMemory() {
@@ -104,11 +111,19 @@ final class Spool {
     }
 
     private int pieceBytes() {
-        return temporary.isMemoryScarce() ? SCARCE_BYTES : Math.min(PIECE_BYTES, TightAllocator.affordableReadBytes());
+        return temporary.isMemoryScarce() ? SCARCE_BYTES : TightAllocator.affordableReadBytes();
     }
 
-    private static ByteBuf allocate(int capacity) {
-        return Unpooled.wrappedBuffer(new byte[capacity]).clear();
+    /**
+     * Returns how much to read or write at once. Each trip to a disk thread has a price, so a large upload makes large
+     * ones. Output is stored only for slow clients, which would hold large buffers for long.
+     */
+    private int diskBytes() {
+        return purpose == TemporaryFiles.Purpose.REQUIRED ? pieceBytes() : Math.min(MEMORY_BYTES, pieceBytes());
+    }
+
+    private static ByteBuf direct(int capacity) {
+        return TightAllocator.INSTANCE.directBuffer(capacity, capacity);
     }
 
     /** While a failed write is retried, the spool stays full, because the data will probably return to the buffer. */
@@ -117,11 +132,24 @@ final class Spool {
     }
 
     boolean isEmpty() {
-        return loaded == null && busyBytes == 0 && readPosition == writePosition && !tail.isReadable();
+        return !loaded.isReadable() && !isBusy() && readPosition == writePosition && !tail.isReadable();
     }
 
     long memoryBytes() {
-        return (long) tail.capacity() + busyBytes + (loaded == null ? 0 : loaded.capacity());
+        return (long) tail.capacity() + busy.capacity() + loaded.capacity();
+    }
+
+    /** Returns the part of {@link #memoryBytes} that is in direct buffers. */
+    long directBytes() {
+        return directBytes(tail) + directBytes(busy) + directBytes(loaded);
+    }
+
+    private static long directBytes(ByteBuf buffer) {
+        return buffer.isDirect() ? buffer.capacity() : 0;
+    }
+
+    private boolean isBusy() {
+        return busy.capacity() > 0;
     }
 
     long fileBytes() {
@@ -139,29 +167,31 @@ final class Spool {
      * {@code poll} has removed some data, or {@link #allowRetry} is called.
      */
     void spill() {
-        if (!isFull() || busyBytes > 0 || !mayWrite || closed) {
+        if (!isFull() || isBusy() || !mayWrite || closed) {
             return;
         }
         retrying = writeFailure != null;
         ByteBuf data = tail;
         tail = Unpooled.EMPTY_BUFFER;
-        Callable<Long> write = () -> {
+        Callable<ByteBuf> write = () -> {
             if (file == null) {
                 file = temporary.create(call, purpose);
             }
             file.append(data);
-            return file.size();
+            return data;
         };
-        Consumer<Long> done = size -> {
-            writePosition = size;
+        Runnable done = () -> {
+            writePosition = Objects.requireNonNull(file).size();
             writeFailure = null;
+            data.release();
         };
-        runOnDisk(data.capacity(), write, done, cause -> {
+        runOnDisk(data, write, done, cause -> {
             writeFailure = cause;
             mayWrite = false;
             ByteBuf newer = tail;
             tail = data;
-            add(newer.nioBuffer());
+            add(newer, 0);
+            newer.release();
         });
     }
 
@@ -170,59 +200,73 @@ final class Spool {
     }
 
     /**
-     * Removes and returns the oldest piece. Returns null if the queue is empty or is waiting for the disk.
+     * Removes and returns the oldest piece, as a direct buffer that the caller must release. Returns null if the queue is
+     * empty or is waiting for the disk.
      *
      * @throws IOException if the file could not be read
      */
     @Nullable
-    ByteBuffer poll() throws IOException {
+    ByteBuf poll() throws IOException {
         if (readFailure != null) {
             throw readFailure;
         }
-        ByteBuf piece = loaded;
-        loaded = null;
-        if (piece == null) {
-            if (busyBytes > 0 || closed || isEmpty()) {
-                return null;
-            }
-            if (readPosition < writePosition) {
-                load();
-                return null;
-            }
-            piece = tail.readSlice(Math.min(pieceBytes(), tail.readableBytes()));
-            if (tail.readableBytes() <= SCARCE_BYTES) {
-                // Copy the last few bytes to a small buffer, so that the large buffer can be freed.
-                tail = tail.isReadable() ? allocate(tail.readableBytes()).writeBytes(tail) : Unpooled.EMPTY_BUFFER;
-            }
+        ByteBuf piece;
+        if (loaded.isReadable()) {
+            piece = loaded;
+            loaded = Unpooled.EMPTY_BUFFER;
+        } else if (isBusy() || closed || isEmpty()) {
+            return null;
+        } else if (readPosition < writePosition) {
+            load();
+            return null;
+        } else {
+            piece = pollTail();
         }
         countMemory();
         allowRetry();
-        return piece.nioBuffer();
+        return piece;
+    }
+
+    private ByteBuf pollTail() {
+        int length = Math.min(pieceBytes(), tail.readableBytes());
+        boolean whole = tail.isDirect() && length == tail.writerIndex() && length >= tail.capacity() / 2;
+        ByteBuf piece = whole ? tail.retain() : direct(length).writeBytes(tail, length);
+        if (whole || !tail.isReadable()) {
+            tail.release();
+            tail = Unpooled.EMPTY_BUFFER;
+        } else if (tail.readableBytes() <= SCARCE_BYTES) {
+            // Copy the last few bytes to a small buffer, so that the large buffer can be freed.
+            moveTail(tail.readableBytes());
+        }
+        return piece;
     }
 
     private void load() {
         FileChannel source = Objects.requireNonNull(file).channel();
         long position = readPosition;
-        int length = (int) Math.min(pieceBytes(), writePosition - position);
+        ByteBuf piece = direct((int) Math.min(diskBytes(), writePosition - position));
         Callable<ByteBuf> read = () -> {
-            ByteBuf piece = allocate(length);
-            if (piece.writeBytes(source, position, length) <= 0) {
+            if (piece.writeBytes(source, position, piece.capacity()) <= 0) {
                 throw new EOFException("the file has been truncated");
             }
             return piece;
         };
-        Consumer<ByteBuf> done = piece -> {
+        Runnable done = () -> {
             loaded = piece;
             readPosition += piece.readableBytes();
         };
-        runOnDisk(length, read, done, cause -> readFailure = cause);
+        runOnDisk(piece, read, done, cause -> {
+            readFailure = cause;
+            piece.release();
+        });
     }
 
-    private <T> void runOnDisk(int bytes, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
-        busyBytes = bytes;
+    /** @param work returns the buffer, so that the queue releases it if the event loop has shut down */
+    private void runOnDisk(ByteBuf buffer, Callable<ByteBuf> work, Runnable done, Consumer<IOException> failed) {
+        busy = buffer;
         countMemory();
-        Consumer<T> afterSuccess = done.andThen(result -> diskFinished());
-        Consumer<IOException> afterFailure = failed.andThen(cause -> diskFinished());
+        Consumer<ByteBuf> afterSuccess = result -> diskFinished(done);
+        Consumer<IOException> afterFailure = cause -> diskFinished(() -> failed.accept(cause));
         if (file == null) {
             temporary.queue().submit(call, work, afterSuccess, afterFailure);
         } else {
@@ -230,16 +274,19 @@ final class Spool {
         }
     }
 
-    private void diskFinished() {
-        busyBytes = 0;
+    private void diskFinished(Runnable outcome) {
+        busy = Unpooled.EMPTY_BUFFER;
         retrying = false;
+        outcome.run();
+        if (closed) {
+            close();
+            return;
+        }
         countMemory();
-        if (closed || readPosition == writePosition) {
+        if (readPosition == writePosition) {
             deleteFile();
         }
-        if (!closed) {
-            listener.run();
-        }
+        listener.run();
     }
 
     private void deleteFile() {
@@ -254,10 +301,12 @@ final class Spool {
     /** Discards the contents. May be called repeatedly. */
     void close() {
         closed = true;
-        loaded = null;
+        loaded.release();
+        loaded = Unpooled.EMPTY_BUFFER;
+        tail.release();
         tail = Unpooled.EMPTY_BUFFER;
         countMemory();
-        if (busyBytes == 0) {
+        if (!isBusy()) {
             deleteFile();
         }
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.php;
 
+import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.proxy.exchange.LoopCall;
@@ -50,7 +51,8 @@ final class Upload {
      * finished.
      */
     private void proceed() {
-        call.holdMemory(body.memoryBytes());
+        call.holdBuffers(body.directBytes());
+        call.holdMemory(body.memoryBytes() - body.directBytes());
         IOException failure = body.writeFailure();
         if (failure instanceof DiskQueue.UnavailableException unavailable) {
             call.reply(unavailable.reply());
@@ -69,11 +71,11 @@ final class Upload {
         if (bytes > maxBytes) {
             php.refuseLargeBody(call);
         } else if (data.hasRemaining()) {
-            body.add(data);
+            body.add(Unpooled.wrappedBuffer(data), 0);
             proceed();
         } else {
-            complete = true;
             completed.accept(bytes);
+            complete = true;
         }
     }
 }

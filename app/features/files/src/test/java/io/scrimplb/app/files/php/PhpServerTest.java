@@ -40,6 +40,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -241,6 +243,18 @@ final class PhpServerTest {
     }
 
     @Test
+    void anUploadThatIsStoredInLargePiecesArrivesInOrder() throws IOException {
+        start(Long.MAX_VALUE);
+        String body = IntStream.range(0, 40).mapToObj(PhpServerTest::piece).collect(Collectors.joining());
+        try (RawHttp client = begin("POST /", "Content-Length: " + body.length())) {
+            client.send(body);
+            try (ScriptRun run = new ScriptRun(php)) {
+                assertThat(body.contentEquals(run.body)).isTrue();
+            }
+        }
+    }
+
+    @Test
     void smallUploadsNeedNoDisk() throws IOException {
         start(0);
         assertUploadArrives("192.0.2.1", 0);
@@ -250,6 +264,8 @@ final class PhpServerTest {
     @Test
     void oneNetworkMayUseAllTheSpaceUntilAnotherNeedsIt() throws IOException {
         start(6 * MIB);
+        // Without spare memory, almost every byte goes to the disk at once.
+        temporary.countMemory(TemporaryFiles.SPARE_MEMORY_BYTES);
         try (RawHttp unfinished = upload("2001:db8:1::1", 8 * MIB, 6 * MIB)) {
             await().until(() -> temporary.usedBytes() >= 6 * MIB - Spool.MEMORY_BYTES);
             try (RawHttp neighbour = upload("2001:db8:1::2", MIB, Spool.MEMORY_BYTES + 1)) {
