@@ -226,6 +226,18 @@ final class FileServerTest {
     }
 
     @Test
+    void aLinkIntoANeighbourWhoseNameBeginsWithTheRootsIsNeitherServedNorListed() throws IOException {
+        site.link("sub/folder", "../../site-private");
+        site.link("sub/key", "../../site-private/key");
+        int port = site.serve(site.settings(Optional.empty(), true, Optional.empty()));
+
+        for (String path : List.of("/sub/key", "/sub/folder/key", "/sub/folder/")) {
+            assertThat(ask(port, "GET " + path).status()).as(path).isEqualTo(404);
+        }
+        assertThat(ask(port, "GET /sub/").body()).contains("b.txt").doesNotContain("folder", "key");
+    }
+
+    @Test
     void aConnectionGoesOnAfterHeadAndAfterALongHeader() throws IOException {
         try (RawHttp client = new RawHttp(site.serve())) {
             assertThat(client.ask("HEAD /a.txt").header("content-length")).isEqualTo("36");

@@ -396,6 +396,20 @@ final class ResolverTest {
     }
 
     @Test
+    void aNeighbourWhoseNameBeginsWithThatOfAPermittedDirectoryIsOutside() throws IOException {
+        touch("../site-private/key", "../storage/a.png", "../storage-private/key");
+        link("private", "../site-private");
+        link("key", "../site-private/key");
+        link("storage", "../storage");
+        link("../storage/key", "../storage-private/key");
+        configure("listing: true, follow-links: '@/storage'");
+
+        expect("/key 404", "/private/key 404", "/private/ 404", "/storage/key 404");
+        expect("/storage/a.png file /storage/a.png");
+        assertThat(refusals).hasSize(4).allMatch(problem -> problem.code() == FilesProblem.LINK_NOT_FOLLOWED);
+    }
+
+    @Test
     void aScriptCannotLeaveAllowedDirsByReplacingItsStorageWithALink() throws IOException {
         touch("../../outside/a");
         link("storage", "../storage");
