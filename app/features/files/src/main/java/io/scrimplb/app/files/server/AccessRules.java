@@ -38,6 +38,9 @@ final class AccessRules {
     private final Map<Path, Problem> unsupported = new HashMap<>();
     private final Map<Path, Htaccess> remembered = new HashMap<>();
 
+    /** The real paths of the directories that the settings name, so that a listing resolves each only once. */
+    private final Map<Path, Optional<Path>> realDirectories = new HashMap<>();
+
     AccessRules(SiteRules rules, DocumentRoot root, String method) {
         this.method = method;
         this.rules = rules;
@@ -57,11 +60,8 @@ final class AccessRules {
     }
 
     /** Returns whether {@code no-scripts-in} keeps a script from running. */
-    boolean forbidsScript(Entry script) throws IOException {
-        if (rules.noScriptsIn().isEmpty()) {
-            return false;
-        }
-        List<Place> places = root.trace(script);
+    boolean forbidsScript(Entry script) {
+        List<Place> places = script.places();
         for (String directory : rules.noScriptsIn()) {
             boolean anyDepth = !directory.isEmpty() && !directory.startsWith("/");
             String path = (anyDepth ? "/" : "") + RequestPath.bytesOf(directory);
@@ -86,23 +86,30 @@ final class AccessRules {
      * false if {@code directory} is the document root or one of its parents.
      */
     private boolean passesThrough(List<Place> places, Path directory) {
+        return realDirectories
+                .computeIfAbsent(directory, this::resolveBelowRoot)
+                .filter(real -> places.stream().anyMatch(place -> place.file().startsWith(real)))
+                .isPresent();
+    }
+
+    private Optional<Path> resolveBelowRoot(Path directory) {
         try {
-            Path real = directory.toRealPath();
-            return !root.locate("/").startsWith(real)
-                    && places.stream().anyMatch(place -> place.file().startsWith(real));
+            return Optional.of(directory.toRealPath())
+                    .filter(real -> !root.locate("/").startsWith(real));
         } catch (IOException unreachable) {
-            return false;
+            return Optional.empty();
         }
     }
 
     /** Returns whether an {@code .htaccess} file denies access. The file that was asked for need not exist. */
     boolean isDenied(String path, List<Place> places) {
         Place last = places.get(places.size() - 1);
-        List<String> paths = List.of(path, requestPath(last.directory()) + last.name());
         for (Place place : places) {
-            if (root.contains(place.file())
-                    && htaccess(place.directory())
-                            .denies(place.isDirectoryLink() ? last.name() : place.name(), paths)) {
+            Htaccess access = root.contains(place.file()) ? htaccess(place.directory()) : Htaccess.NONE;
+            if (!access.isEmpty()
+                    && access.denies(
+                            place.isDirectoryLink() ? last.name() : place.name(),
+                            List.of(path, requestPath(last.directory()) + last.name()))) {
                 unsupported.forEach((directory, problem) -> {
                     if (place.directory().startsWith(directory)) {
                         root.report(problem);
@@ -116,6 +123,10 @@ final class AccessRules {
 
     /** Returns the rules of a directory together with the rules that it inherits. */
     private Htaccess htaccess(Path directory) {
+        Htaccess known = remembered.get(directory);
+        if (known != null) {
+            return known;
+        }
         Deque<Path> unread = new ArrayDeque<>();
         Optional<Path> next = Optional.of(directory);
         while (next.isPresent() && !remembered.containsKey(next.get())) {
@@ -127,7 +138,9 @@ final class AccessRules {
             try {
                 HtaccessParser.Result file = HtaccessParser.read(accessFile, method);
                 file.problem(accessFile).ifPresent(problem -> unsupported.put(accessFile, problem));
-                access = access.with(file.access(), requestPath(accessFile));
+                if (!file.access().isEmpty()) {
+                    access = access.with(file.access(), requestPath(accessFile));
+                }
             } catch (IOException e) {
                 root.report(FilesProblem.HTACCESS_UNREADABLE.of(
                         arg("directory", PathText.printable(accessFile)), arg("error", IoErrorText.text(e))));

@@ -5,9 +5,9 @@ import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.transport.loop.TightAllocator;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
-import java.time.temporal.ChronoUnit;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -21,18 +21,24 @@ final class DirectoryListing implements Body {
     /** Maximum number of listed entries. The limit exists because names are sorted in memory. */
     private static final int MAX_NAMES = 10_000;
 
-    private static final int PIECE_CHARS = 16 * 1024;
+    /** Each piece costs a trip to a disk thread, and occupies that thread for about a thousand lookups. */
+    private static final int MAX_PIECE_CHARS = 64 * 1024;
 
-    private final String path;
+    private final Entry directory;
     private final DocumentRoot root;
     private final Resolver resolver;
     private final NameQueue names;
     private final int count;
     private int next;
 
+    /** The time in the previous row. Files that were copied together share it, and formatting is slow. */
+    private long second = Long.MIN_VALUE;
+
+    private String secondText = "";
+
     private DirectoryListing(Entry directory, DocumentRoot root, Resolver resolver, Site site, LoopCall call)
             throws IOException {
-        this.path = directory.path();
+        this.directory = directory;
         this.root = root;
         this.resolver = resolver;
         List<String> sorted = root.names(directory, MAX_NAMES + 1);
@@ -63,12 +69,14 @@ final class DirectoryListing implements Body {
 
     private ByteBuf renderPiece() throws IOException {
         StringBuilder html = new StringBuilder(next == 0 ? heading() : "");
-        int end = html.length() + PIECE_CHARS;
-        while (hasMore() && html.length() < end) {
-            Optional<Entry> entry = find(root, path + names.remove());
-            next++;
-            if (entry.isPresent() && resolver.maySend(entry.get())) {
-                appendRow(entry.get(), html);
+        int end = html.length() + Math.min(MAX_PIECE_CHARS, TightAllocator.affordableReadBytes());
+        try (DocumentRoot.Children children = root.children(directory)) {
+            while (hasMore() && html.length() < end) {
+                Optional<Entry> entry = children.find(names.remove());
+                next++;
+                if (entry.isPresent() && resolver.maySend(entry.get())) {
+                    appendRow(entry.get(), html);
+                }
             }
         }
         if (!hasMore()) {
@@ -94,27 +102,26 @@ final class DirectoryListing implements Body {
     }
 
     private String heading() {
+        String path = directory.path();
         String title = escape(path);
         return "<!doctype html>\n<meta name=\"viewport\" content=\"width=device-width\">\n<title>" + title
                 + "</title>\n<style>td{padding-right:2em}td:nth-child(2){text-align:right}</style>\n<h1>"
                 + title + "</h1>\n<table>\n" + (path.equals("/") ? "" : "<tr><td><a href=\"../\">../</a>\n");
     }
 
-    private static Optional<Entry> find(DocumentRoot root, String path) throws IOException {
-        try {
-            return root.find(path);
-        } catch (AccessDeniedException denied) {
-            return Optional.empty();
+    private void appendRow(Entry entry, StringBuilder html) {
+        String name = entry.isDirectory() ? entry.name() + "/" : entry.name();
+        html.append("<tr><td><a href=\"").append(RequestPath.encode(name)).append("\">");
+        html.append(escape(name)).append("</a><td>");
+        if (!entry.isDirectory()) {
+            html.append(entry.attributes().size());
         }
-    }
-
-    private static void appendRow(Entry entry, StringBuilder html) {
-        String name = entry.name() + (entry.isDirectory() ? "/" : "");
-        html.append("<tr><td><a href=\"" + RequestPath.encode(name) + "\">" + escape(name) + "</a><td>")
-                .append(entry.isDirectory() ? "" : entry.attributes().size())
-                .append("<td>")
-                .append(entry.attributes().lastModifiedTime().toInstant().truncatedTo(ChronoUnit.SECONDS))
-                .append('\n');
+        long modified = entry.attributes().lastModifiedTime().toInstant().getEpochSecond();
+        if (modified != second) {
+            second = modified;
+            secondText = Instant.ofEpochSecond(modified).toString();
+        }
+        html.append("<td>").append(secondText).append('\n');
     }
 
     private static String escape(String text) {

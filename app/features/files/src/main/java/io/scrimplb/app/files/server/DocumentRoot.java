@@ -9,6 +9,8 @@ import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.proxy.http.RequestPath;
+import java.io.Closeable;
+import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.channels.FileChannel;
@@ -20,6 +22,8 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
+import java.nio.file.attribute.BasicFileAttributeView;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -29,6 +33,7 @@ import java.util.Optional;
 import java.util.StringTokenizer;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Provides access to the directory that an application serves. Only files in that directory, or in one listed in the
@@ -51,9 +56,16 @@ final class DocumentRoot {
     /** Maximum number of symlinks in a path, as on Linux. */
     private static final int MAX_LINKS = 40;
 
+    /**
+     * Whether a path without symlinks is its own real path. On other systems, resolving it also corrects the spelling
+     * of its names, which the access rules rely on.
+     */
+    private static final boolean NAMES_ARE_REAL = "Linux".equals(System.getProperty("os.name"));
+
     private final LocalTarget.Directory settings;
     private final Consumer<Problem> refusals;
     private final Path root;
+    private final BasicFileAttributes rootAttributes;
 
     /**
      * Present if the {@code files} setting names a single file instead of a directory. The root is then the file's
@@ -67,6 +79,9 @@ final class DocumentRoot {
      */
     private final Path base;
 
+    /** A request is first checked and then looked up, and both steps use one walk. */
+    private @Nullable Walk lastWalk;
+
     /**
      * A regular file or directory that has been found.
      *
@@ -74,16 +89,16 @@ final class DocumentRoot {
      * @param real its path on disk, with symlinks resolved
      * @param base a trusted directory that contains {@code real}. Opening the entry follows no symlinks below this
      *     directory
+     * @param places the location of each symlink that was followed, and then the location of the entry itself
      */
-    record Entry(String path, Path real, BasicFileAttributes attributes, Path base) {
+    record Entry(String path, Path real, BasicFileAttributes attributes, Path base, List<Place> places) {
+
+        Entry withPath(String other) {
+            return new Entry(other, real, attributes, base, places);
+        }
 
         boolean isDirectory() {
             return attributes.isDirectory();
-        }
-
-        /** Returns the entry's location, with symlinks resolved. */
-        Place place() {
-            return isDirectory() ? new Place(real, "", false) : new Place(directoryOf(real), nameOf(real), false);
         }
 
         /** Returns the file name as it was requested. */
@@ -105,12 +120,30 @@ final class DocumentRoot {
      *
      * @param directory a real path
      * @param name the name, or the empty string for the directory itself
+     * @param file the directory and the name together
      */
-    record Place(Path directory, String name, boolean isDirectoryLink) {
-        Path file() {
-            return resolve(directory, "/" + name);
+    record Place(Path directory, String name, Path file, boolean isDirectoryLink) {
+        static Place ofDirectory(Path real) {
+            return new Place(real, "", real, false);
+        }
+
+        static Place ofFile(Path real) {
+            return new Place(directoryOf(real), nameOf(real), real, false);
         }
     }
+
+    /**
+     * The result of following a request path on disk.
+     *
+     * @param places see {@link #trace}
+     * @param attributes those of the last place, or null if the path leads to nothing
+     * @param denied the error, if the walk ended for lack of permission
+     */
+    private record Walk(
+            String path,
+            List<Place> places,
+            @Nullable BasicFileAttributes attributes,
+            @Nullable AccessDeniedException denied) {}
 
     /**
      * Resolves the application's directory to its real path.
@@ -130,13 +163,18 @@ final class DocumentRoot {
         Path real = directory.toRealPath();
         BasicFileAttributes attributes = attributes(real);
         this.root = attributes.isRegularFile() ? directoryOf(real) : real;
+        this.rootAttributes = attributes.isRegularFile() ? attributes(root) : attributes;
         Path trusted = allowed.base(real);
         this.base = trusted.equals(real) ? root : trusted;
         // The file may be a symlink, such as page.html -> v2. A static file is served under the link's name, whose
         // extension sets the Content-Type. A PHP script must be run under its real name.
         this.singleFile = attributes.isRegularFile()
-                ? Optional.of(
-                        new Entry("/" + nameOf(settings.php().isPresent() ? real : directory), real, attributes, base))
+                ? Optional.of(new Entry(
+                        "/" + nameOf(settings.php().isPresent() ? real : directory),
+                        real,
+                        attributes,
+                        base,
+                        List.of(Place.ofFile(real))))
                 : Optional.empty();
     }
 
@@ -185,7 +223,15 @@ final class DocumentRoot {
             return Optional.empty();
         }
         try {
-            Path real = locate(path).toRealPath();
+            Walk walk = walk(path);
+            if (walk.denied() != null) {
+                throw walk.denied();
+            }
+            BasicFileAttributes attributes = walk.attributes();
+            if (attributes == null) {
+                return Optional.empty();
+            }
+            Path real = walk.places().get(walk.places().size() - 1).file();
             Path tree = treeOf(real).orElse(null);
             if (tree == null) {
                 reportLink(path);
@@ -197,9 +243,8 @@ final class DocumentRoot {
             Path trusted = tree.equals(root)
                     ? base
                     : settings.allowed().forStorage(tree).base(tree);
-            BasicFileAttributes attributes = attributes(real);
             boolean usable = attributes.isDirectory() || (attributes.isRegularFile() && !path.endsWith("/"));
-            return usable ? Optional.of(new Entry(path, real, attributes, trusted)) : Optional.empty();
+            return usable ? Optional.of(new Entry(path, real, attributes, trusted, walk.places())) : Optional.empty();
         } catch (AccessDeniedException denied) {
             throw denied;
         } catch (FileSystemException missing) {
@@ -245,37 +290,51 @@ final class DocumentRoot {
      * Stops early at a segment that is missing or is not a directory.
      */
     List<Place> trace(String path) throws IOException {
-        List<Place> places = new ArrayList<>();
+        return walk(path).places();
+    }
+
+    private Walk walk(String path) throws IOException {
+        if (lastWalk == null || !lastWalk.path().equals(path)) {
+            lastWalk = walkFromRoot(path);
+        }
+        return lastWalk;
+    }
+
+    /** Follows a path with one system call for each segment that is not a symlink. */
+    private Walk walkFromRoot(String path) throws IOException {
+        List<Place> places = new ArrayList<>(2);
         Path directory = root;
+        BasicFileAttributes attributes = rootAttributes;
         for (StringTokenizer names = new StringTokenizer(path, "/"); names.hasMoreTokens(); ) {
             String name = names.nextToken();
-            Path next = resolve(directory, "/" + name);
-            boolean isDirectory = Files.isDirectory(next);
-            if (Files.isSymbolicLink(next) && Files.exists(next)) {
+            Path named = child(directory, name);
+            Path real = named;
+            boolean isLink;
+            try {
+                attributes = attributes(named);
+                isLink = attributes.isSymbolicLink();
+                if (isLink || !NAMES_ARE_REAL || name.equals(".") || name.equals("..")) {
+                    real = named.toRealPath();
+                    attributes = attributes(real);
+                }
+            } catch (FileSystemException missing) {
+                places.add(new Place(directory, name, named, false));
+                return new Walk(path, places, null, missing instanceof AccessDeniedException denied ? denied : null);
+            }
+            if (isLink) {
                 if (places.size() == MAX_LINKS) {
                     throw new NoSuchFileException(null, null, "too many levels of symbolic links");
                 }
-                places.add(new Place(directory, name, isDirectory));
-                next = next.toRealPath();
+                places.add(new Place(directory, name, named, attributes.isDirectory()));
             }
-            if (!isDirectory) {
-                places.add(new Place(directoryOf(next), nameOf(next), false));
-                return places;
+            if (!attributes.isDirectory()) {
+                places.add(real.equals(named) ? new Place(directory, name, named, false) : Place.ofFile(real));
+                return new Walk(path, places, names.hasMoreTokens() ? null : attributes, null);
             }
-            directory = next;
+            directory = real;
         }
-        places.add(new Place(directory, "", false));
-        return places;
-    }
-
-    /**
-     * Returns the location of each symlink that was followed to reach {@code entry}, and then the location of the entry
-     * itself. The disk is accessed only if the path contains a symlink.
-     */
-    List<Place> trace(Entry entry) throws IOException {
-        List<Place> places = isLinked(entry) ? trace(entry.path()) : new ArrayList<>();
-        places.add(entry.place());
-        return places;
+        places.add(Place.ofDirectory(directory));
+        return new Walk(path, places, attributes, null);
     }
 
     /**
@@ -309,13 +368,11 @@ final class DocumentRoot {
     }
 
     private static boolean isHidden(Path tree, Path real) {
+        if (!real.toString().contains(File.separator + ".")) {
+            return false;
+        }
         String below = "/" + tree.relativize(real);
         return isHidden(below) && isHidden(CONFIG_MAP.matcher(below).replaceFirst(""));
-    }
-
-    /** Returns whether the path from the root to the entry passes through a symlink. */
-    private boolean isLinked(Entry entry) {
-        return !entry.real().equals(resolve(root, entry.path()));
     }
 
     /** Looks up a regular file. For a missing file, this method is faster than {@link #find}. */
@@ -347,6 +404,59 @@ final class DocumentRoot {
             throw new IOException(e);
         }
         return names;
+    }
+
+    /** Opens a directory in order to look up many of its names. Fails under the same conditions as {@link #open}. */
+    Children children(Entry directory) throws IOException {
+        return new Children(directory, ContainedFile.openDirectory(directory.base(), directory.real()));
+    }
+
+    /**
+     * Looks up names relative to an open directory. That is faster than following each path from the root, and a
+     * symlink that replaces the directory meanwhile has no effect.
+     */
+    final class Children implements Closeable {
+        private final Entry directory;
+        private final DirectoryStream<Path> open;
+
+        private Children(Entry directory, DirectoryStream<Path> open) {
+            this.directory = directory;
+            this.open = open;
+        }
+
+        /** Like {@link DocumentRoot#find}, but also returns empty for lack of permission. */
+        Optional<Entry> find(String name) throws IOException {
+            String path = directory.path() + name;
+            try {
+                if (open instanceof SecureDirectoryStream<Path> secure) {
+                    Path real = child(directory.real(), name);
+                    BasicFileAttributes attributes = secure.getFileAttributeView(
+                                    real.getFileName(), BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                            .readAttributes();
+                    if (attributes.isRegularFile() || attributes.isDirectory()) {
+                        List<Place> places = new ArrayList<>(directory.places());
+                        places.set(
+                                places.size() - 1,
+                                attributes.isDirectory()
+                                        ? Place.ofDirectory(real)
+                                        : new Place(directory.real(), name, real, false));
+                        return Optional.of(new Entry(path, real, attributes, directory.base(), places));
+                    }
+                }
+                return DocumentRoot.this.find(path);
+            } catch (FileSystemException unreachable) {
+                return Optional.empty();
+            }
+        }
+
+        @Override
+        public void close() throws IOException {
+            open.close();
+        }
+    }
+
+    private static Path child(Path directory, String name) {
+        return NAMES_ARE_REAL && isAscii(name) ? directory.resolve(name) : resolve(directory, "/" + name);
     }
 
     /** Resolves a request path against a directory. */

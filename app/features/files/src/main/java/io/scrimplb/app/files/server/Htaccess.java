@@ -77,6 +77,11 @@ record Htaccess(List<Rule> rules, boolean broken) {
         return broken || inner.broken || exceedLimits(all) ? BROKEN : new Htaccess(all, false);
     }
 
+    /** Returns whether there is nothing to check. */
+    boolean isEmpty() {
+        return rules.isEmpty() && !broken;
+    }
+
     static boolean exceedLimits(List<Rule> rules) {
         return rules.size() > MAX_RULES || patternSize(rules) > MAX_PATTERN_SIZE;
     }

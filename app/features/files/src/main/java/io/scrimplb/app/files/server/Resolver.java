@@ -132,7 +132,7 @@ final class Resolver {
                 .orElse(null);
         return file == null || isSource(file)
                 ? NOT_FOUND
-                : new StaticFile(new Entry(path, file.real(), file.attributes(), file.base()), false);
+                : new StaticFile(file.withPath(path), false);
     }
 
     /**
@@ -232,11 +232,11 @@ final class Resolver {
         return found.isEmpty() ? NOT_FOUND : file(found.get(), "");
     }
 
-    private Answer singleFile(Entry file) throws IOException {
+    private Answer singleFile(Entry file) {
         return file.realName().startsWith(".") ? NOT_FOUND : file(file, "");
     }
 
-    private Answer file(Entry file, String pathInfo) throws IOException {
+    private Answer file(Entry file, String pathInfo) {
         Optional<Answer> refusal = root.singleFile().isPresent() ? Optional.empty() : refusal(file);
         if (refusal.isPresent()) {
             return refusal.get();
@@ -266,8 +266,8 @@ final class Resolver {
         return MediaTypes.isPage(settings.fallback().orElse(""));
     }
 
-    private Optional<Answer> refusal(Entry entry) throws IOException {
-        return refusal(entry.path(), root.trace(entry));
+    private Optional<Answer> refusal(Entry entry) {
+        return refusal(entry.path(), entry.places());
     }
 
     private Optional<Answer> refusal(String path, List<Place> places) {
@@ -279,22 +279,33 @@ final class Resolver {
 
     /** Returns whether a client may see the contents of a file or directory. */
     boolean maySend(Entry entry) {
-        try {
-            return !DocumentRoot.isHidden(entry.path())
-                    && !isSource(entry)
-                    && refusal(entry).isEmpty();
-        } catch (IOException unknown) {
-            return false;
-        }
+        return !DocumentRoot.isHidden(entry.path())
+                && !isSource(entry)
+                && refusal(entry).isEmpty();
     }
 
     private boolean isSource(Entry entry) {
-        return !entry.isDirectory() && (isSource(entry.name()) || isSource(entry.realName()));
+        if (entry.isDirectory()) {
+            return false;
+        }
+        String name = entry.name();
+        String realName = entry.realName();
+        return isSource(name) || (!realName.equals(name) && isSource(realName));
     }
 
     private boolean isSource(String name) {
-        boolean matches = SOURCE.matcher(name).find()
-                || (settings.php().isPresent() && INCLUDED_SOURCE.matcher(name).find());
+        boolean matches =
+                hasExtension(name, SOURCE) || (settings.php().isPresent() && hasExtension(name, INCLUDED_SOURCE));
         return matches && !MediaTypes.isPartOfPage(name);
+    }
+
+    /** Tries a pattern only at the dots of a name, which takes a fraction of the time of a search. */
+    private static boolean hasExtension(String name, Pattern extension) {
+        for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
+            if (extension.matcher(name).region(dot, name.length()).lookingAt()) {
+                return true;
+            }
+        }
+        return false;
     }
 }
