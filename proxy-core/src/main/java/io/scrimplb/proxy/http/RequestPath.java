@@ -666,6 +666,13 @@ public final class RequestPath {
 
     /** Percent-encodes everything except unreserved characters and the characters in {@code kept}. */
     public static String encode(String bytes, String kept) {
+        int plain = 0;
+        while (plain < bytes.length() && bytes.charAt(plain) < 0x80 && isUnreserved((byte) bytes.charAt(plain))) {
+            plain++;
+        }
+        if (plain == bytes.length()) {
+            return bytes;
+        }
         StringBuilder text = new StringBuilder(bytes.length());
         for (byte b : bytes.getBytes(ISO_8859_1)) {
             if (isUnreserved(b) || kept.indexOf(b) >= 0) {

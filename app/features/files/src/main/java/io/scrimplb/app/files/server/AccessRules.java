@@ -105,7 +105,7 @@ final class AccessRules {
     boolean isDenied(String path, List<Place> places) {
         Place last = places.get(places.size() - 1);
         for (Place place : places) {
-            Htaccess access = root.contains(place.file()) ? htaccess(place.directory()) : Htaccess.NONE;
+            Htaccess access = rulesAt(place);
             if (!access.isEmpty()
                     && access.denies(
                             place.isDirectoryLink() ? last.name() : place.name(),
@@ -121,12 +121,17 @@ final class AccessRules {
         return false;
     }
 
-    /** Returns the rules of a directory together with the rules that it inherits. */
-    private Htaccess htaccess(Path directory) {
-        Htaccess known = remembered.get(directory);
-        if (known != null) {
+    /** Returns the rules that apply to a place. There are none outside the permitted directories. */
+    private Htaccess rulesAt(Place place) {
+        Htaccess known = remembered.get(place.directory());
+        if (known != null && known.isEmpty()) {
             return known;
         }
+        return root.contains(place.file()) ? htaccess(place.directory()) : Htaccess.NONE;
+    }
+
+    /** Returns the rules of a directory together with the rules that it inherits. */
+    private Htaccess htaccess(Path directory) {
         Deque<Path> unread = new ArrayDeque<>();
         Optional<Path> next = Optional.of(directory);
         while (next.isPresent() && !remembered.containsKey(next.get())) {

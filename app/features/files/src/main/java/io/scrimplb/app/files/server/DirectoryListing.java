@@ -24,6 +24,9 @@ final class DirectoryListing implements Body {
     /** Each piece costs a trip to a disk thread, and occupies that thread for about a thousand lookups. */
     private static final int MAX_PIECE_CHARS = 64 * 1024;
 
+    /** A generous estimate for one row, used to size a piece's buffer. */
+    private static final int ROW_CHARS = 512;
+
     private final Entry directory;
     private final DocumentRoot root;
     private final Resolver resolver;
@@ -68,8 +71,12 @@ final class DirectoryListing implements Body {
     }
 
     private ByteBuf renderPiece() throws IOException {
-        StringBuilder html = new StringBuilder(next == 0 ? heading() : "");
-        int end = html.length() + Math.min(MAX_PIECE_CHARS, TightAllocator.affordableReadBytes());
+        int end = Math.min(MAX_PIECE_CHARS, TightAllocator.affordableReadBytes());
+        StringBuilder html = new StringBuilder(Math.min(end, count * ROW_CHARS) + ROW_CHARS);
+        if (next == 0) {
+            html.append(heading());
+            end += html.length();
+        }
         try (DocumentRoot.Children children = root.children(directory)) {
             while (hasMore() && html.length() < end) {
                 Optional<Entry> entry = children.find(names.remove());

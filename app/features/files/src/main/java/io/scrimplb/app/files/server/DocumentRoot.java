@@ -106,12 +106,9 @@ final class DocumentRoot {
             return path.substring(path.lastIndexOf('/') + 1);
         }
 
-        /**
-         * Returns the file name after resolving symlinks, which may differ from {@link #name}. Non-ASCII characters may
-         * be garbled, because the JVM decodes file names according to the locale.
-         */
+        /** Returns a file's name after resolving symlinks, which may differ from {@link #name}. */
         String realName() {
-            return String.valueOf(real.getFileName());
+            return places.get(places.size() - 1).name();
         }
     }
 
@@ -307,7 +304,7 @@ final class DocumentRoot {
         BasicFileAttributes attributes = rootAttributes;
         for (StringTokenizer names = new StringTokenizer(path, "/"); names.hasMoreTokens(); ) {
             String name = names.nextToken();
-            Path named = child(directory, name);
+            Path named = directory.resolve(pathOf(name));
             Path real = named;
             boolean isLink;
             try {
@@ -429,9 +426,10 @@ final class DocumentRoot {
             String path = directory.path() + name;
             try {
                 if (open instanceof SecureDirectoryStream<Path> secure) {
-                    Path real = child(directory.real(), name);
+                    Path relative = pathOf(name);
+                    Path real = directory.real().resolve(relative);
                     BasicFileAttributes attributes = secure.getFileAttributeView(
-                                    real.getFileName(), BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+                                    relative, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
                             .readAttributes();
                     if (attributes.isRegularFile() || attributes.isDirectory()) {
                         List<Place> places = new ArrayList<>(directory.places());
@@ -455,8 +453,9 @@ final class DocumentRoot {
         }
     }
 
-    private static Path child(Path directory, String name) {
-        return NAMES_ARE_REAL && isAscii(name) ? directory.resolve(name) : resolve(directory, "/" + name);
+    /** Converts a file name to a relative path. */
+    private static Path pathOf(String name) {
+        return NAMES_ARE_REAL && isAscii(name) ? Path.of(name) : resolve(Path.of(""), "/" + name);
     }
 
     /** Resolves a request path against a directory. */

@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
@@ -48,6 +47,7 @@ final class HtaccessParser {
     static final int MAX_CACHED_BYTES = 2 * 1024 * 1024;
 
     private static final Cache PARSED = new Cache();
+    private static final MissingFiles MISSING = new MissingFiles();
 
     static final int MAX_NESTING = 16;
     private static final int MAX_WORDS = 64;
@@ -162,7 +162,7 @@ final class HtaccessParser {
      */
     static Result read(Path directory, String requestMethod) throws IOException {
         Path file = directory.resolve(FILE_NAME);
-        if (Files.notExists(file, LinkOption.NOFOLLOW_LINKS)) {
+        if (MISSING.isMissing(directory, file)) {
             return new Result(Htaccess.NONE, List.of());
         }
         BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);

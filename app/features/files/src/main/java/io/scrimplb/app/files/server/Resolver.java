@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -60,6 +61,9 @@ final class Resolver {
     private final LocalTarget.Directory settings;
     private final DocumentRoot root;
     private final AccessRules access;
+
+    /** Reused for all names of a listing. */
+    private final Matcher source = SOURCE.matcher("");
 
     Resolver(LocalTarget.Directory settings, DocumentRoot root, String method) {
         this.settings = settings;
@@ -130,9 +134,7 @@ final class Resolver {
                         ? root.withDirectory(internal.location().get()).findFile(rest)
                         : root.findFile(path))
                 .orElse(null);
-        return file == null || isSource(file)
-                ? NOT_FOUND
-                : new StaticFile(file.withPath(path), false);
+        return file == null || isSource(file) ? NOT_FOUND : new StaticFile(file.withPath(path), false);
     }
 
     /**
@@ -294,18 +296,8 @@ final class Resolver {
     }
 
     private boolean isSource(String name) {
-        boolean matches =
-                hasExtension(name, SOURCE) || (settings.php().isPresent() && hasExtension(name, INCLUDED_SOURCE));
+        boolean matches = source.reset(name).find()
+                || (settings.php().isPresent() && INCLUDED_SOURCE.matcher(name).find());
         return matches && !MediaTypes.isPartOfPage(name);
-    }
-
-    /** Tries a pattern only at the dots of a name, which takes a fraction of the time of a search. */
-    private static boolean hasExtension(String name, Pattern extension) {
-        for (int dot = name.indexOf('.'); dot >= 0; dot = name.indexOf('.', dot + 1)) {
-            if (extension.matcher(name).region(dot, name.length()).lookingAt()) {
-                return true;
-            }
-        }
-        return false;
     }
 }

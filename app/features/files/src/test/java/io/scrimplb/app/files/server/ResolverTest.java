@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -218,6 +219,32 @@ final class ResolverTest {
         link("d/.htaccess", "gone");
         expect("/d/sub/b.txt 403");
         assertThat(refusals).hasSize(5).allMatch(problem -> problem.code() == FilesProblem.HTACCESS_UNREADABLE);
+    }
+
+    @Test
+    void aNewHtaccessAppliesToTheNextRequest() throws IOException {
+        FileTime longAgo = FileTime.from(Instant.EPOCH);
+        Files.setLastModifiedTime(file("d"), longAgo);
+        expect("/d/a.txt file /d/a.txt");
+        link("d/.htaccess", "gone");
+        expect("/d/a.txt 403");
+
+        Files.delete(file("d/.htaccess"));
+        Files.setLastModifiedTime(file("d"), longAgo);
+        expect("/d/a.txt file /d/a.txt");
+        write("d/.htaccess", DENY);
+        Files.setLastModifiedTime(file("d"), longAgo);
+        expect("/d/a.txt 403");
+    }
+
+    @Test
+    void dotSegmentsDoNotLeaveTheRoot() throws IOException {
+        touch("../other/a");
+        DocumentRoot root = new DocumentRoot(settings, refusal -> {});
+
+        assertThat(root.find("/d/../../other/a")).isEmpty();
+        assertThat(root.find("/d/../index.html").orElseThrow().real())
+                .isEqualTo(file("index.html").toRealPath());
     }
 
     @Test
