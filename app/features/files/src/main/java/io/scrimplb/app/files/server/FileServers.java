@@ -33,6 +33,7 @@ public final class FileServers implements DirectoryServers {
     private final PhpWorkers workers;
 
     private final ResponseLimits limits = new ResponseLimits();
+    private final RepeatedRequests repeats = new RepeatedRequests();
 
     /** @param state the directory for temporary files; empty to use the system's temporary directory */
     public FileServers(Optional<Path> state) {
@@ -58,8 +59,8 @@ public final class FileServers implements DirectoryServers {
                         application, server.address(), directory.allowed(), held, disk, temporary, workers));
         RefusalLog refusals =
                 new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
-        Site site =
-                new Site(directory, disk, temporary, new ApplicationProblem(application, held), php, limits, refusals);
+        Site site = new Site(
+                directory, disk, temporary, new ApplicationProblem(application, held), php, limits, repeats, refusals);
         return new FileServer(site, new ApplicationProblem(application, held));
     }
 }

@@ -15,4 +15,5 @@ record Site(
         ApplicationProblem diskProblem,
         Optional<PhpServer> php,
         ResponseLimits limits,
+        RepeatedRequests repeats,
         RefusalLog refusals) {}

@@ -15,10 +15,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * One request's place in the proxy's {@link ObjectStore}. A stored response is used for one second, even if its file
  * changes. After that, the file is read again. If its bytes are the same, its compressed copies are kept.
+ *
+ * <p>A response without such copies is stored only when it is requested again within that second. Otherwise, a crawler
+ * or a gallery would fill the heap with bodies that nobody reads.
  */
 final class StoredFile {
     /** A larger file is stored only for the sake of its compressed copies. */
-    private static final int SMALL_FILE_BYTES = 64 * 1024;
+    private static final int SMALL_FILE_BYTES = 1 << 20;
 
     private static final long LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -64,6 +67,7 @@ final class StoredFile {
 
     private final ObjectStore store;
     private final ObjectStore.Key key;
+    private final RepeatedRequests repeats;
     private final boolean mayCompress;
     private final long beganNanos;
 
@@ -83,6 +87,7 @@ final class StoredFile {
         }
         this.store = store;
         this.key = new ObjectStore.Key(site, name);
+        this.repeats = site.repeats();
         this.mayCompress = mayCompress;
         this.beganNanos = store.nanoTime();
     }
@@ -110,11 +115,10 @@ final class StoredFile {
     Entry keep(Response response, String type) throws IOException {
         int status = response.head().status();
         long length = Math.max(0, response.head().contentLength());
-        boolean isSmall = length <= SMALL_FILE_BYTES && response.rest() == null;
         boolean hasCopies = mayCompress && CompressedCopies.isWorthwhile(type);
         if ((status != 200 && status != 304)
                 || length >= store.maxBodyBytes()
-                || !(isSmall || hasCopies)
+                || !(hasCopies || (length <= SMALL_FILE_BYTES && isRepeated()))
                 || !store.reserve(length, length)) {
             return null;
         }
@@ -131,5 +135,9 @@ final class StoredFile {
         } finally {
             store.release(length);
         }
+    }
+
+    private boolean isRepeated() {
+        return repeats.add(key, beganNanos, LIFETIME_NANOS) || store.get(key) != null;
     }
 }

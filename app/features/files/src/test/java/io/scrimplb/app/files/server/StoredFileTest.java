@@ -65,6 +65,8 @@ final class StoredFileTest {
 
         try (RawHttp client = new RawHttp(port)) {
             assertThat(client.ask("HEAD /i/f").status()).isEqualTo(200);
+            assertThat(client.ask("HEAD /i/f").status()).isEqualTo(200);
+            assertThat(ask(port, "GET /i/f", "Connection: close").body()).isEqualTo("plain");
             assertThat(ask(port, "GET /i/f", "Connection: close").body()).isEqualTo("plain");
             RawHttp.Reply plain = client.ask("GET /i/f");
             assertThat(plain.body() + plain.header("connection")).isEqualTo("plain");
@@ -87,6 +89,7 @@ final class StoredFileTest {
         ObjectStore cache = storeOf(1 << 20);
         Site served = siteAt(site.root());
 
+        assertThat(keeps(cache, served, "/a.txt")).isFalse();
         assertThat(keeps(cache, served, "/a.txt")).isTrue();
         assertThat(hits(cache, siteAt(site.root()), "/a.txt")).isFalse();
 
@@ -102,15 +105,28 @@ final class StoredFileTest {
     }
 
     @Test
-    void storesALargeFileOnlyForItsCompressedCopies() throws IOException {
-        site.write("large", "x".repeat(100_000));
-        site.write("huge", "x".repeat(300_000));
-        ObjectStore store = storeOf(4 << 20);
+    void storesOnlyWhatIsRequestedAgainWithinASecond() throws IOException {
+        ObjectStore cache = storeOf(1 << 20);
         Site served = siteAt(site.root());
 
-        assertThat(keep(store, served, "/large", "text/css", true)).isNotNull();
+        assertThat(keeps(cache, served, "/a.txt")).isFalse();
+        assertThat(keeps(cache, served, "/index.html")).isFalse();
+        nowNanos += Duration.ofSeconds(1).toNanos();
+        assertThat(keeps(cache, served, "/a.txt")).isFalse();
+        nowNanos += Duration.ofMillis(999).toNanos();
+        assertThat(keeps(cache, served, "/a.txt")).isTrue();
+    }
+
+    @Test
+    void storesALargeFileOnlyForItsCompressedCopies() throws IOException {
+        site.write("large", "x".repeat(1_100_000));
+        site.write("huge", "x".repeat(2_200_000));
+        ObjectStore store = storeOf(32 << 20);
+        Site served = siteAt(site.root());
+
         assertThat(keep(store, served, "/large", "text/css", false)).isNull();
         assertThat(keep(store, served, "/large", "image/png", true)).isNull();
+        assertThat(keep(store, served, "/large", "text/css", true)).isNotNull();
         assertThat(keep(store, served, "/huge", "text/css", true)).isNull();
     }
 
@@ -142,6 +158,7 @@ final class StoredFileTest {
                 new ApplicationProblem("site", () -> false),
                 Optional.empty(),
                 new ResponseLimits(),
+                new RepeatedRequests(),
                 new RefusalLog(InstantSource.system(), line -> {}));
     }
 
