@@ -11,7 +11,9 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.relay.ByteRelay;
 import java.net.InetAddress;
+import java.nio.channels.FileChannel;
 import java.util.Objects;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -124,6 +126,16 @@ public interface ClientStream {
      * @param last whether this part completes the response, including any trailers
      */
     void sendBody(ByteBuf part, boolean last);
+
+    /** Returns whether {@link #sendFile} is supported. */
+    default boolean maySendFile() {
+        return false;
+    }
+
+    /** Sends part of a body of known length from a file. See {@link LoopCall#writeFile}. */
+    default void sendFile(FileChannel file, long position, int length, IntConsumer done) {
+        throw new UnsupportedOperationException();
+    }
 
     /**
      * Ends the response. {@link #exchangeEnded} follows.

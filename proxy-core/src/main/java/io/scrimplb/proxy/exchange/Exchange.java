@@ -807,6 +807,12 @@ public final class Exchange {
         return facts.stages != null && facts.stages.transforms() ? null : client().plainChannel();
     }
 
+    /** Returns the client if the response body may be sent to it straight from a file, otherwise null. */
+    @Nullable
+    ClientStream fileTarget() {
+        return bypass() != null && client().maySendFile() ? client() : null;
+    }
+
     /** Counts body bytes that were written directly to the {@link #bypass} channel. */
     public void bypassed(int bytes) {
         client().countOut(bytes);

@@ -9,7 +9,9 @@ import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.util.List;
+import java.util.function.IntConsumer;
 
 /**
  * Gives a responder access to Netty's buffers and to the request's event loop. Every {@code Responder.Call} that the
@@ -54,6 +56,25 @@ public interface LoopCall extends Responder.Call {
 
     /** Like {@link #write(ByteBuffer)}, but takes ownership of the buffer instead of copying it. */
     void write(ByteBuf data);
+
+    /**
+     * Returns whether {@link #writeFile} can be used for the response that has begun. That requires a body of known
+     * length, which reaches a socket without being encrypted, framed or transformed.
+     */
+    default boolean mayWriteFile() {
+        return false;
+    }
+
+    /**
+     * Lets the kernel send the next part of the body from a file, without copying it. The event loop makes the system
+     * calls, so the part must have just been loaded into the page cache. It must not include the body's last byte.
+     *
+     * @param done receives the number of bytes sent, which is less than {@code length} if the client was slow or is
+     *     gone. It runs even if the call has closed. Until then, the file must stay open and nothing else may be written
+     */
+    default void writeFile(FileChannel file, long position, int length, IntConsumer done) {
+        throw new UnsupportedOperationException();
+    }
 
     /**
      * Reports how many bytes the responder holds in direct buffers. Heap memory has a separate, larger budget, so

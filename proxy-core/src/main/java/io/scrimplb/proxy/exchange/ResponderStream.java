@@ -24,9 +24,11 @@ import io.scrimplb.proxy.transport.loop.TightAllocator;
 import io.scrimplb.proxy.transport.socket.HostSilence;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -440,6 +442,34 @@ public final class ResponderStream implements EndpointStream {
             } finally {
                 data.release();
             }
+        }
+
+        @Override
+        public boolean mayWriteFile() {
+            return exchange != null && response.remaining() > 0 && exchange.fileTarget() != null;
+        }
+
+        @Override
+        public void writeFile(FileChannel file, long position, int length, IntConsumer done) {
+            if (!takesBody()) {
+                execute(() -> done.accept(0));
+                return;
+            }
+            // The last byte ends the exchange at once. If it were sent here, a client could close its connection before
+            // we have noticed the end, and would be logged as having given up.
+            check(length < response.remaining(), "the last byte of the body must be written from a buffer");
+            Objects.requireNonNull(Objects.requireNonNull(exchange).fileTarget())
+                    .sendFile(
+                            file,
+                            position,
+                            length,
+                            sent -> execute(() -> {
+                                if (exchange != null) {
+                                    response.skip(sent);
+                                    exchange.onClientWritable();
+                                }
+                                done.accept(sent);
+                            }));
         }
 
         @Override

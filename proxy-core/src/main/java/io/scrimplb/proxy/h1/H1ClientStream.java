@@ -3,6 +3,7 @@ package io.scrimplb.proxy.h1;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.scrimplb.proxy.exchange.BoundConnections;
 import io.scrimplb.proxy.exchange.ClientPeer;
 import io.scrimplb.proxy.exchange.ClientStream;
@@ -21,6 +22,8 @@ import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.relay.ByteRelay;
 import io.scrimplb.proxy.transport.socket.KernelSocket;
 import java.net.InetAddress;
+import java.nio.channels.FileChannel;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +39,9 @@ final class H1ClientStream implements ClientStream {
     private final ResponseFraming framing = new ResponseFraming();
     private @Nullable ClientPeer peer;
     private @Nullable BoundConnections bound;
+
+    /** The part of a file that is being sent. Its bytes are added to {@link #bytesOut} when it ends. */
+    private @Nullable CachedRegion region;
 
     private long received;
     private long bytesInBeforeHead;
@@ -83,6 +89,31 @@ final class H1ClientStream implements ClientStream {
         sending.put(channel(), part);
     }
 
+    @Override
+    public boolean maySendFile() {
+        return plainChannel() instanceof EpollSocketChannel;
+    }
+
+    @Override
+    public void sendFile(FileChannel file, long position, int length, IntConsumer done) {
+        flush();
+        CachedRegion started = new CachedRegion(file, position, length, h1.loop::tick);
+        region = started;
+        channel().writeAndFlush(started).addListener(written -> {
+            int sent = (int) started.transferred();
+            region = null;
+            countOut(sent);
+            if (!written.isSuccess()) {
+                channel().close();
+            }
+            done.accept(sent);
+        });
+    }
+
+    private long sentOfRegion() {
+        return region == null ? 0 : region.transferred();
+    }
+
     /** Does nothing, because in HTTP/1.1 any trailers have already been sent with the last chunk of the body. */
     @Override
     public void endResponse(byte[] trailers) {}
@@ -123,8 +154,8 @@ final class H1ClientStream implements ClientStream {
     @Override
     public void cut(boolean clientStalls) {
         // Send a TCP reset when a normal close could make the truncated response look complete. Also reset clients that
-        // have stopped reading.
-        if (clientStalls || framing.closeDelimited()) {
+        // have stopped reading, or that would keep a file open.
+        if (clientStalls || framing.closeDelimited() || region != null) {
             LingeringClose.reset(channel());
         } else {
             connection.close(false);
@@ -183,12 +214,13 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public boolean isWritable() {
-        return channel().isWritable();
+        // Netty does not count the bytes of a file as pending.
+        return region == null && channel().isWritable();
     }
 
     @Override
     public long pendingMark() {
-        return LingeringClose.pendingMark(channel());
+        return LingeringClose.pendingMark(channel()) + sentOfRegion();
     }
 
     @Override
@@ -231,12 +263,13 @@ final class H1ClientStream implements ClientStream {
 
     @Override
     public long bytesOut() {
-        return bytesOut;
+        return bytesOut + sentOfRegion();
     }
 
     @Override
     public long bytesTaken() {
-        // This is approximate, because pending bytes may include TLS overhead.
+        // This is approximate, because pending bytes may include TLS overhead. The progress of a file region
+        // reduces the unsent bytes.
         return bytesOut - LingeringClose.unsentBytes(channel());
     }
 

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the remainder of a body. A piece is read only when the client has accepted the previous one, so a slow client
- * occupies no thread and at most one buffer. Confined to the call's event loop.
+ * occupies no thread and at most one buffer. Where the connection allows it, a disk thread only loads a piece of a file
+ * into the page cache, and the kernel sends it from there. Confined to the call's event loop.
  */
 final class Download {
     private final LoopCall call;
@@ -20,6 +21,9 @@ final class Download {
 
     /** The read in progress, during which the body must not be closed. */
     private DiskQueue.@Nullable Ticket reading;
+
+    /** Whether the kernel is sending from the file. If it were closed, its descriptor could come to mean another file. */
+    private boolean sendingLoaded;
 
     /** @param failed notified of a read error before the response is aborted */
     Download(LoopCall call, Body body, DiskQueue disk, Consumer<IOException> failed) {
@@ -37,7 +41,25 @@ final class Download {
     }
 
     private void readWhenWritable() {
-        call.runWhenWritable(() -> reading = disk.resume(call, body::read, this::send, this::abort));
+        call.runWhenWritable(() ->
+                reading = body instanceof FileBody file && file.prefersLoading() && call.mayWriteFile()
+                        ? disk.resume(call, file::load, length -> sendLoaded(file, length), this::abort)
+                        : disk.resume(call, body::read, this::send, this::abort));
+    }
+
+    private void sendLoaded(FileBody file, int length) {
+        sendingLoaded = true;
+        reading = null;
+        Runnable proceed = () -> {
+            sendingLoaded = false;
+            endRead();
+            readWhenWritable();
+        };
+        if (length == 0) {
+            proceed.run();
+        } else {
+            file.sendLoaded(call, length, proceed);
+        }
     }
 
     private void send(ByteBuf piece) {
@@ -66,7 +88,7 @@ final class Download {
     private void stop() {
         if (reading != null) {
             reading.cancel();
-        } else if (body.hasMore()) {
+        } else if (!sendingLoaded && body.hasMore()) {
             disk.execute(body::close);
         }
     }

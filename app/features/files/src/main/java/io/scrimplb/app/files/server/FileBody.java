@@ -1,6 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import io.netty.buffer.ByteBuf;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.loop.TightAllocator;
 import java.io.EOFException;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /** The ranges of an open file, with the text that separates them in a multipart response. */
 final class FileBody implements Body {
@@ -21,13 +23,27 @@ final class FileBody implements Body {
      */
     record Part(String text, long position, long length) {}
 
+    /** Less than this is cheaper to copy than to load into the page cache and send from there. */
+    private static final int MIN_LOAD_BYTES = 512 * 1024;
+
+    /** At this size, the trip to the disk thread costs a few percent of sending. */
+    private static final int MAX_LOAD_BYTES = 16 << 20;
+
     private final FileChannel file;
+    private final BooleanSupplier isCacheable;
     private final Deque<Part> parts;
     private final long heldBytes;
     private long remainingBytes;
 
-    FileBody(FileChannel file, List<Part> parts) {
+    /** How much to load next, which follows the client's speed. It is 0 once loading has proved to be of no use. */
+    private int loadBytes = 4 * MIN_LOAD_BYTES;
+
+    private boolean hasLoaded;
+
+    /** @param isCacheable tells whether the file is {@linkplain PageCache#covers covered} by the page cache; may block */
+    FileBody(FileChannel file, List<Part> parts, BooleanSupplier isCacheable) {
         this.file = file;
+        this.isCacheable = isCacheable;
         this.parts = new ArrayDeque<>(parts);
         long held = OVERHEAD_BYTES;
         for (Part part : parts) {
@@ -66,6 +82,38 @@ final class FileBody implements Body {
             close();
         }
         return piece;
+    }
+
+    /** Returns whether the next piece is better sent by {@link #load} and {@link #sendLoaded} than read. */
+    boolean prefersLoading() {
+        return loadBytes > 0
+                && remainingBytes > MIN_LOAD_BYTES
+                && parts.size() == 1
+                && parts.getFirst().text().isEmpty();
+    }
+
+    /** Loads the next piece into the page cache, and returns its length. If that is 0, use {@link #read}. Blocks. */
+    int load() throws IOException {
+        int length = (int) Math.min(loadBytes, remainingBytes - 1);
+        int loaded = hasLoaded || isCacheable.getAsBoolean()
+                ? PageCache.load(file, parts.getFirst().position(), length)
+                : 0;
+        hasLoaded = true;
+        if (loaded == 0) {
+            loadBytes = 0;
+        }
+        return loaded;
+    }
+
+    /** Sends what has just been loaded. The body must not be used or closed until {@code done} runs. */
+    void sendLoaded(LoopCall call, int length, Runnable done) {
+        Part part = parts.removeFirst();
+        call.writeFile(file, part.position(), length, sent -> {
+            parts.addFirst(new Part("", part.position() + sent, part.length() - sent));
+            remainingBytes -= sent;
+            loadBytes = Math.max(MIN_LOAD_BYTES, Math.min(sent == length ? 4 * sent : sent, MAX_LOAD_BYTES));
+            done.run();
+        });
     }
 
     private static void readFully(FileChannel file, long position, ByteBuf into, int length) throws IOException {

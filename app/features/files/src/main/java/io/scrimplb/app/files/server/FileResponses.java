@@ -2,6 +2,7 @@ package io.scrimplb.app.files.server;
 
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.proxy.compress.CompressedCopies;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.AcceptEncoding;
 import io.scrimplb.proxy.http.ByteRange;
@@ -50,14 +51,21 @@ final class FileResponses {
         Entry chosen = original;
         Optional<String> encoding = Optional.empty();
         double best = 0;
+        boolean varies = false;
         AcceptEncoding accepted = new AcceptEncoding(String.join(",", request.values("Accept-Encoding")));
+        String type = MediaTypes.of(original.name());
+        boolean isText = CompressedCopies.isWorthwhile(type);
         for (LocalContent.Encoding candidate : LocalContent.ENCODINGS) {
-            Optional<Entry> copy = root.findFile(original.path() + candidate.suffix());
+            // A copy that the client does not accept matters only for Vary, which keeps a shared cache from giving the
+            // original to everybody. That is worth a lookup only for text.
+            double quality = accepted.weight(candidate.name());
+            Optional<Entry> copy = quality > best || (isText && !varies)
+                    ? root.findFile(original.path() + candidate.suffix())
+                    : Optional.empty();
             if (copy.isPresent()
                     && resolver.maySend(copy.get())
                     && modified(copy.get()).plus(STALE).isAfter(modified(original))) {
-                addIfAbsent("Vary", "Accept-Encoding");
-                double quality = accepted.weight(candidate.name());
+                varies = true;
                 if (quality > best) {
                     best = quality;
                     chosen = copy.get();
@@ -66,10 +74,13 @@ final class FileResponses {
             }
         }
 
+        if (varies) {
+            addIfAbsent("Vary", "Accept-Encoding");
+        }
         if (found.revalidate()) {
             addIfAbsent("Cache-Control", "no-cache");
         }
-        return open(chosen, MediaTypes.of(original.name()), encoding);
+        return open(chosen, type, encoding);
     }
 
     /** Returns the response with a file that a script has chosen. The script's headers take precedence. */
@@ -117,8 +128,8 @@ final class FileResponses {
                     .flatMap(header -> ByteRange.parse(header, size))
                     .filter(list -> list.size() <= 1 || (mayBeMultipart && encoding.isEmpty()));
             response = ranges.isPresent()
-                    ? partial(file, size, type, ranges.get())
-                    : content(200, type, file, List.of(new FileBody.Part("", 0, size)));
+                    ? partial(entry, file, size, type, ranges.get())
+                    : content(200, type, entry, file, List.of(new FileBody.Part("", 0, size)));
             return response;
         } finally {
             if (response == null || response.rest() == null) {
@@ -127,14 +138,15 @@ final class FileResponses {
         }
     }
 
-    private Response partial(FileChannel file, long size, String type, List<ByteRange> ranges) throws IOException {
+    private Response partial(Entry entry, FileChannel file, long size, String type, List<ByteRange> ranges)
+            throws IOException {
         if (ranges.isEmpty()) {
             return Response.of(416, new HttpHeader("Content-Range", "bytes */" + size));
         }
         if (ranges.size() == 1) {
             ByteRange range = ranges.get(0);
             addIfAbsent("Content-Range", range.of(size));
-            return content(206, type, file, List.of(new FileBody.Part("", range.first(), range.length())));
+            return content(206, type, entry, file, List.of(new FileBody.Part("", range.first(), range.length())));
         }
         String boundary = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
         List<FileBody.Part> parts = new ArrayList<>();
@@ -144,12 +156,13 @@ final class FileResponses {
             parts.add(new FileBody.Part(before, range.first(), range.length()));
         }
         parts.add(new FileBody.Part("\r\n--" + boundary + "--\r\n", 0, 0));
-        return content(206, "multipart/byteranges; boundary=" + boundary, file, parts);
+        return content(206, "multipart/byteranges; boundary=" + boundary, entry, file, parts);
     }
 
-    private Response content(int status, String type, FileChannel file, List<FileBody.Part> parts) throws IOException {
+    private Response content(int status, String type, Entry entry, FileChannel file, List<FileBody.Part> parts)
+            throws IOException {
         addIfAbsent(CONTENT_TYPE, type);
-        FileBody body = new FileBody(file, parts);
+        FileBody body = new FileBody(file, parts, () -> PageCache.covers(entry.real()));
         EncodedHead head = Response.head(status, headers, body.remainingBytes());
         if (request.method().equals("HEAD")) {
             return Response.withoutBody(head);

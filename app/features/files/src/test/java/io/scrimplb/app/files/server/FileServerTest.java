@@ -25,14 +25,17 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -219,8 +222,7 @@ final class FileServerTest {
 
         String page = ask(port, "GET /sub/").body();
 
-        assertThat(Pattern.compile("href=\"(.*?)\"").matcher(page).results().map(link -> link.group(1)))
-                .containsExactly("../", "%3Cb%3E%22%26.txt", "b.txt", "%C3%BC%FF");
+        assertThat(links(page)).containsExactly("../", "%3Cb%3E%22%26.txt", "b.txt", "%C3%BC%FF");
         assertThat(page).contains("&lt;b&gt;").doesNotContain("<b>");
         assertThat(ask(port, "GET /sub/%C3%BC%FF").body()).isEqualTo("odd");
     }
@@ -312,6 +314,61 @@ final class FileServerTest {
 
         assertThatThrownBy(() -> root.open(file)).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> root.names(folder, 10)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> root.children(folder)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void aLinkThatReplacesADirectoryDuringItsListingRevealsNothing() throws IOException {
+        site.write("swapped/key", "x");
+        DocumentRoot root = new DocumentRoot(site.settings(Optional.empty(), true, Optional.empty()), refusal -> {});
+        try (DocumentRoot.Children children =
+                root.children(root.find("/swapped/").orElseThrow())) {
+            Files.move(site.root().resolve("swapped"), site.root().resolve("away"));
+            site.link("swapped", "../site-private");
+
+            assertThat(children.find("key").map(entry -> entry.attributes().size()))
+                    .isNotEqualTo(Optional.of((long) TestSite.SECRET.length()));
+        }
+    }
+
+    @Test
+    void aListingOmitsWhatTheRulesClose() throws IOException {
+        site.write("sub/.htaccess", "<Files *.sql>\nRequire all denied\n</Files>");
+        site.write("sub/dump.sql", TestSite.SECRET);
+        site.write("sub/closed/.htaccess", "Require all denied");
+        site.write("sub/closed/a.txt", TestSite.SECRET);
+        site.write("sub/open/a.txt", "a");
+        site.link("sub/into", "closed/a.txt");
+        site.link("sub/same", "b.txt");
+        site.link("alias", "sub");
+        int port = site.serve(site.settings(Optional.empty(), true, Optional.empty()));
+
+        for (String path : List.of("/sub/", "/alias/")) {
+            assertThat(links(ask(port, "GET " + path).body())).containsExactly("../", "b.txt", "open/", "same");
+        }
+    }
+
+    @Test
+    void sendsALargeFileAndItsRangesIntactOverOneConnection() throws IOException {
+        byte[] bytes = new byte[4 << 20];
+        new Random(1).nextBytes(bytes);
+        Files.write(site.root().resolve("big"), bytes);
+        try (RawHttp client = new RawHttp(site.serve())) {
+            for (int first : List.of(0, 1_000_003)) {
+                client.begin("GET /big", "Range: bytes=" + first + "-" + (bytes.length - 8));
+                client.head();
+                byte[] expected = Arrays.copyOfRange(bytes, first, bytes.length - 7);
+                assertThat(Arrays.mismatch(
+                                client.bytes(expected.length).getBytes(StandardCharsets.ISO_8859_1), expected))
+                        .isEqualTo(-1);
+            }
+            assertThat(client.ask("HEAD /big").header("content-length")).isEqualTo("4194304");
+            assertThat(client.ask("GET /sub/b.txt").body()).isEqualTo("b");
+        }
+    }
+
+    private static Stream<String> links(String page) {
+        return Pattern.compile("href=\"(.*?)\"").matcher(page).results().map(link -> link.group(1));
     }
 
     @Test
@@ -319,7 +376,7 @@ final class FileServerTest {
     void sendsRangesAndListingsThatNeedSeveralReads() throws IOException {
         String content = IntStream.range(0, 200_000).mapToObj(Integer::toString).collect(Collectors.joining());
         site.write("big", content);
-        for (int i = 0; i < 1000; i++) {
+        for (int i = 0; i < 2000; i++) {
             site.write("many/" + i, "");
         }
         try (RawHttp client = new RawHttp(site.serve(site.settings(Optional.empty(), true, Optional.empty())))) {
@@ -332,7 +389,7 @@ final class FileServerTest {
             assertThat(client.ask("GET /many/").body())
                     .containsOnlyOnce("<h1>")
                     .endsWith("</table>\n")
-                    .hasLineCount(1008);
+                    .hasLineCount(2008);
         }
     }
 
