@@ -147,6 +147,11 @@ final class H2Codec implements FrameInput.Frames {
         return receiving;
     }
 
+    /** Returns the window that the peer has announced for each stream, in bytes. */
+    int announcedWindowBytes() {
+        return sending.initialWindowSize();
+    }
+
     FrameOutput output() {
         return output;
     }

@@ -109,7 +109,7 @@ final class StreamInput {
             estimator = new WindowEstimator(
                     connection.h2().loop().memory().budget().lender(), clientKey, initialWindowBytes());
             window = estimator;
-            distance = client
+            distance = client && ClientDistance.matters(connection.codec().announcedWindowBytes())
                     ? new ClientDistance(1_000
                             * KernelSocket.roundTripMicros(connection.context().channel()))
                     : null;

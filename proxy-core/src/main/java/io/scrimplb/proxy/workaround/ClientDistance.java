@@ -1,11 +1,10 @@
 package io.scrimplb.proxy.workaround;
 
 /**
- * Decides whether a client's latency is high enough to need a larger upload window.
+ * Decides whether an old libcurl is so far away that it needs a larger upload window.
  *
- * <p>Large windows are withheld from low-latency clients because of a bug in Debian 12's libcurl 7.88. That version may
- * send data twice when its socket buffer fills up. Low-latency clients have small socket buffers, so a large window
- * would trigger the bug.
+ * <p>Debian 12's libcurl 7.88 may send data twice when its socket buffer fills up. Low-latency clients have small socket
+ * buffers, so a large window would trigger the bug. Other clients get large windows at any distance.
  *
  * <p>Remove this class when Debian 12 fixes the bug or reaches the end of its long-term support.
  *
@@ -26,6 +25,9 @@ public final class ClientDistance {
      * and a 5 ms round trip needs 289.
      */
     private static final double CERTAIN_NANOS = 85_000_000;
+
+    /** The stream window that libcurl 7.88 announces in its SETTINGS. */
+    private static final int OLD_CURL_WINDOW_BYTES = 32 * 1024 * 1024;
 
     private static final long FAR_NANOS = 5_000_000;
     private static final int MIN_ROUNDS = 3;
@@ -50,6 +52,16 @@ public final class ClientDistance {
      */
     public ClientDistance(long tcpRoundTripNanos) {
         certain = tcpRoundTripNanos >= FAR_NANOS;
+    }
+
+    /**
+     * Returns whether a client may be libcurl 7.88. The user agent would not tell, because most programs that use the
+     * library set their own.
+     *
+     * @param announcedWindowBytes the client's SETTINGS_INITIAL_WINDOW_SIZE
+     */
+    public static boolean matters(int announcedWindowBytes) {
+        return announcedWindowBytes == OLD_CURL_WINDOW_BYTES;
     }
 
     /**

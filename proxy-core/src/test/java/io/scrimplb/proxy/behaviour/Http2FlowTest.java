@@ -20,6 +20,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -294,6 +296,45 @@ class Http2FlowTest {
 
         client.send(H2Frame.data(upload, true));
         assertThat(client.response(upload).text()).isEqualTo(String.valueOf(sent));
+    }
+
+    @Test
+    void theWindowOfANearClientGrows() throws Exception {
+        assertThat(creditAfterUpload(1 << 20)).isGreaterThan(STREAM_WINDOW_BYTES);
+    }
+
+    /** That version announces a window of 32 MiB, whatever its user agent is. */
+    @Test
+    void theWindowOfANearLibcurl788StaysSmall() throws Exception {
+        assertThat(creditAfterUpload(32 << 20)).isLessThanOrEqualTo(STREAM_WINDOW_BYTES);
+    }
+
+    /** Returns how much a client may send once the endpoint has read the first 384 KB of its upload. */
+    private long creditAfterUpload(int announcedWindowBytes) throws Exception {
+        int frames = 24;
+        Semaphore read = new Semaphore(0);
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
+            while (exchange.body().readNBytes(FRAME_BYTES).length > 0) {
+                read.release();
+            }
+            exchange.send(200, "read");
+        }));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = proxy.with(H2Client.connect(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, announcedWindowBytes));
+        int upload = client.begin("POST", "a.test", "/");
+        long credit = STREAM_WINDOW_BYTES;
+        for (int i = 0; i < frames; i++) {
+            client.send(H2Frame.data(upload, false, new byte[FRAME_BYTES]));
+            credit -= FRAME_BYTES;
+            assertThat(read.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+            client.send(H2Frame.ping(0));
+            for (H2Frame frame = client.next(); !frame.is(H2Frame.PING); frame = client.next()) {
+                credit += frame.is(H2Frame.WINDOW_UPDATE) && frame.stream() == upload ? frame.number() : 0;
+            }
+        }
+        client.send(H2Frame.data(upload, true));
+        assertThat(client.response(upload).text()).isEqualTo("read");
+        return credit;
     }
 
     /** Sends a full window and one more frame to an endpoint that reads nothing, so that no window is returned. */
