@@ -8,13 +8,12 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.socket.DatagramPacket;
-import io.netty.channel.unix.Errors;
 import io.netty.channel.unix.SegmentedDatagramPacket;
 import io.netty.handler.codec.quic.SegmentedDatagramPacketAllocator;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.transport.loop.DatagramBurst;
 import java.net.InetSocketAddress;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,9 +36,6 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     private static final int BATCH_BYTES = 32 * 1024;
 
     private static final int MAX_SEGMENTS = 16;
-
-    /** The error codes with which Linux rejects segmentation offload: EIO, EINVAL and EMSGSIZE. */
-    private static final Set<Integer> SEGMENTS_REFUSED = Set.of(5, 22, 90);
 
     private static final Logger log = LoggerFactory.getLogger(DatagramOutput.class);
 
@@ -110,7 +106,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
      * checksums.
      */
     private void checkSegments(@Nullable Throwable failure) {
-        if (failure instanceof Errors.NativeIoException refused && SEGMENTS_REFUSED.contains(-refused.expectedErr())) {
+        if (failure != null && DatagramBurst.isRefusal(failure)) {
             log.debug("falling back to sending packets individually: {}", failure.getMessage());
             segmenting = false;
         }

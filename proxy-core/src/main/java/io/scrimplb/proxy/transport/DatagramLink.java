@@ -9,6 +9,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.socket.DatagramChannel;
 import io.netty.channel.socket.DatagramPacket;
+import io.scrimplb.proxy.transport.loop.DatagramBurst;
 import io.scrimplb.proxy.transport.loop.DatagramIo;
 import io.scrimplb.proxy.transport.loop.TightAllocator;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * {@link Dialer}, are not reusable, and are confined to one event loop.
  */
 @ChannelHandler.Sharable
-public final class DatagramLink extends ChannelInboundHandlerAdapter {
+public final class DatagramLink extends ChannelInboundHandlerAdapter implements DatagramBurst.Losses {
     /**
      * Callbacks for a link. They may be invoked synchronously from the method that causes them, but never after the
      * link has ended.
@@ -46,6 +47,9 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
 
         /** Called when the link ends through no fault of the endpoint, for example because a tunnel was lost. */
         void lost();
+
+        /** Called when datagrams that {@link #send} had accepted could not be sent after all. */
+        default void dropped(int datagrams) {}
     }
 
     /** The first handler of a tunnel stream that carries datagrams. It emits one buffer per datagram. */
@@ -62,6 +66,12 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
 
     private static final String CLOSED = "its UDP port is closed";
 
+    /**
+     * The first datagrams of a link are sent singly. A closed port shows only in the send after the first, and the sender
+     * must learn of it at once to try another endpoint.
+     */
+    private static final int TRIAL_DATAGRAMS = 2;
+
     private final Events events;
     private Map<InetSocketAddress, DatagramLink> bySource = Map.of();
     private @Nullable InetSocketAddress source;
@@ -71,6 +81,10 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
     /** See {@link #addSecondSocket}. */
     private @Nullable Channel second;
 
+    /** Null for a tunnel stream. */
+    private @Nullable DatagramBurst burst;
+
+    private int trials;
     private boolean open;
     private boolean ended;
 
@@ -89,6 +103,10 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         channel = carrying;
         bySource = links;
         carrying.pipeline().addLast(this);
+    }
+
+    void sendThrough(DatagramBurst shared) {
+        burst = shared;
     }
 
     /**
@@ -184,14 +202,28 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         if (to == null || !open) {
             return false;
         }
-        if (!(to instanceof DatagramChannel)) {
+        if (burst == null) {
             return ((Carrier) to.pipeline().first()).send(datagram);
         }
         try {
-            return DatagramIo.send(to, datagram, null);
+            if (trials < TRIAL_DATAGRAMS) {
+                trials++;
+                return DatagramIo.send(to, datagram, null);
+            }
+            return burst.send(to, datagram, null, this);
         } catch (IOException e) {
             failIfUnreachable(e);
             return false;
+        }
+    }
+
+    @Override
+    public void lost(int datagrams, @Nullable Throwable cause) {
+        if (!ended) {
+            events.dropped(datagrams);
+        }
+        if (cause != null) {
+            failIfUnreachable(cause);
         }
     }
 
@@ -245,6 +277,9 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
      *     socket open for a while
      */
     public void close(boolean goesOn) {
+        if (burst != null) {
+            burst.flush();
+        }
         if (second != null) {
             keepOnly(channel());
         }

@@ -401,6 +401,7 @@ public final class Dialer implements LocalEndpoint.Finder {
     private void register(Loop loop, Channel channel, InetSocketAddress endpoint, DatagramLink link, Runnable next) {
         if (channel instanceof DatagramChannel socket) {
             loop.datagrams().prepare(socket);
+            link.sendThrough(loop.datagrams().burst());
         }
         link.use(channel, endpoint, flows);
         loop.executor().register(channel).addListener(done -> {

@@ -8,7 +8,7 @@ import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
 import io.scrimplb.proxy.transport.Dialer;
-import io.scrimplb.proxy.transport.loop.DatagramIo;
+import io.scrimplb.proxy.transport.loop.DatagramBurst;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The client side of a UDP flow, which consists of the datagrams between one client address and one local address.
  * Confined to the port's event loop.
  */
-final class Flow {
+final class Flow implements DatagramBurst.Losses {
     /**
      * The default idle timeout, which matches Linux connection tracking. It allows a WireGuard client to lose three
      * keepalives in a row.
@@ -117,11 +117,18 @@ final class Flow {
 
     private boolean sendToPeer(ByteBuf datagram) {
         try {
-            return DatagramIo.send(socket, datagram, peer);
+            return port.loop.datagrams().burst().send(socket, datagram, peer, this);
         } catch (IOException e) {
             // Just drop the reply. Send errors are to be expected, because a UDP client can forge a source address to
             // which there is no route.
             return false;
+        }
+    }
+
+    @Override
+    public void lost(int datagrams, @Nullable Throwable cause) {
+        for (int i = 0; i < datagrams; i++) {
+            port.dropped(DropReason.CONGESTED);
         }
     }
 

@@ -276,6 +276,11 @@ final class FlowRoute implements DatagramLink.Events {
         spare = null;
     }
 
+    @Override
+    public void dropped(int datagrams) {
+        flow.lost(datagrams, null);
+    }
+
     void sweep(long nowNanos) {
         DatagramLink present = link;
         if (attempt.isWaiting()) {

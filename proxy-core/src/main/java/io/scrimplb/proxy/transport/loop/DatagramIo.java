@@ -39,6 +39,7 @@ public final class DatagramIo {
     private final RecvByteBufAllocator reads;
     private final RecvByteBufAllocator nioReads;
     private final ByteBuf memory;
+    private final DatagramBurst burst = new DatagramBurst();
 
     DatagramIo() {
         memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(BATCH * MAX_BYTES);
@@ -55,6 +56,11 @@ public final class DatagramIo {
         if (socket.config() instanceof EpollDatagramChannelConfig epoll) {
             epoll.setMaxDatagramPayloadSize(MAX_BYTES);
         }
+    }
+
+    /** Returns the sender for datagrams that are forwarded as they are read. */
+    public DatagramBurst burst() {
+        return burst;
     }
 
     /**
@@ -105,9 +111,10 @@ public final class DatagramIo {
     /** Releases the shared buffer. Call this after the event loop has stopped. */
     void close() {
         memory.release();
+        burst.close();
     }
 
-    private static final class SharedReads extends DefaultMaxMessagesRecvByteBufAllocator {
+    private final class SharedReads extends DefaultMaxMessagesRecvByteBufAllocator {
         private final ByteBuf buffer;
         private final boolean singly;
 
@@ -129,7 +136,13 @@ public final class DatagramIo {
             return new MaxMessageHandle() {
                 @Override
                 public ByteBuf allocate(ByteBufAllocator allocator) {
+                    burst.beginRead();
                     return singly ? buffer.slice(totalBytesRead(), MAX_BYTES).clear() : buffer.clear();
+                }
+
+                @Override
+                public void readComplete() {
+                    burst.endRead();
                 }
 
                 @Override
