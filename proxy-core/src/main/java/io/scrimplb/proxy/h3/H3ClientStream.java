@@ -117,7 +117,7 @@ final class H3ClientStream extends MultiplexedStream {
 
     /** Returns whether reading is paused because the endpoint cannot accept more of the body. */
     boolean uploadWaits() {
-        return !stream.config().isAutoRead();
+        return input.isBlocked();
     }
 
     @Override

@@ -21,6 +21,9 @@ final class H3StreamInput {
      */
     static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(512, 1024, 16 * 1024);
 
+    /** The size from which a body is read once for each iteration of the loop, rather than for each packet. */
+    private static final int BULK_BYTES = 16 * 1024;
+
     private final Loop loop;
     private final QuicStreamChannel stream;
 
@@ -139,21 +142,37 @@ final class H3StreamInput {
         }
     }
 
-    /** Schedules a flush, so that all packets read in this loop iteration go to the endpoint in one write. */
+    /**
+     * Schedules a flush, so that all packets read in this loop iteration go to the endpoint in one write. A large body
+     * is left in the library until then, because reading each packet through the codec costs more than decrypting it.
+     */
     void flushSoon() {
-        if (exchange != null && !flushPlanned) {
-            flushPlanned = true;
-            loop.executor().execute(() -> {
-                flushPlanned = false;
-                flush();
-            });
+        if (exchange == null || flushPlanned) {
+            return;
         }
+        flushPlanned = true;
+        boolean collects = dataBytes >= BULK_BYTES && stream.config().isAutoRead();
+        if (collects) {
+            stream.config().setAutoRead(false);
+        }
+        loop.executor().execute(() -> {
+            if (collects) {
+                stream.config().setAutoRead(!held.isReadable());
+            }
+            flushPlanned = false;
+            flush();
+        });
     }
 
     void flush() {
         if (exchange != null) {
             exchange.flushEndpoint();
         }
+    }
+
+    /** Returns whether reading is paused because the endpoint cannot accept more of the body. */
+    boolean isBlocked() {
+        return held.isReadable();
     }
 
     long bytesIn() {
