@@ -1,10 +1,8 @@
 package io.scrimplb.proxy.transport.relay;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandler;
@@ -170,12 +168,13 @@ public final class ByteRelay extends AbstractSweepable {
         }
         tune(client);
         tune(endpoint);
-        if (client instanceof EpollSocketChannel from
-                && endpoint instanceof EpollSocketChannel to
-                && passesBytesAsTheyAre(from)
-                && passesBytesAsTheyAre(to)) {
-            clientSide.goDirect(from, to);
-            endpointSide.goDirect(to, from);
+        EpollSocketChannel plainClient = asPlainSocket(client);
+        EpollSocketChannel plainEndpoint = asPlainSocket(endpoint);
+        if (plainEndpoint != null) {
+            clientSide.goDirect(plainClient, plainEndpoint);
+        }
+        if (plainClient != null) {
+            endpointSide.goDirect(plainEndpoint, plainClient);
         }
         clientSide.inject(fromClient);
         endpointSide.inject(fromEndpoint);
@@ -186,16 +185,14 @@ public final class ByteRelay extends AbstractSweepable {
         endpointSide.resume();
     }
 
-    /**
-     * Returns whether written bytes reach the socket unchanged. Any outbound handler, such as TLS, makes this false.
-     */
-    private static boolean passesBytesAsTheyAre(Channel channel) {
+    /** Returns the channel if written bytes reach a socket unchanged. Any outbound handler, such as TLS, prevents that. */
+    private static @Nullable EpollSocketChannel asPlainSocket(Channel channel) {
         for (Map.Entry<String, ChannelHandler> handler : channel.pipeline()) {
             if (handler.getValue() instanceof ChannelOutboundHandler) {
-                return false;
+                return null;
             }
         }
-        return true;
+        return channel instanceof EpollSocketChannel socket ? socket : null;
     }
 
     private static void tune(Channel channel) {
@@ -362,8 +359,7 @@ public final class ByteRelay extends AbstractSweepable {
             if (!channel.isActive()) {
                 channel.close();
             } else if (how == Ending.CLOSED) {
-                channel.config().setAutoRead(false);
-                channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+                (channel == client ? endpointSide : clientSide).closePeer();
             } else {
                 // Use a reset so that the peer does not mistake an abort for a normal close.
                 LingeringClose.reset(channel);

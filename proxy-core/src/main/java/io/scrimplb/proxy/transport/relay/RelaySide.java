@@ -3,6 +3,7 @@ package io.scrimplb.proxy.transport.relay;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -65,12 +66,14 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Enables direct socket-to-socket transfers that bypass the pipelines. Call this only if neither pipeline has a
-     * handler that changes the bytes, such as TLS.
+     * Bypasses the peer's pipeline, and lets the kernel move bulk data if this side is a plain socket too.
+     *
+     * @param from this side, or null if it is no socket or has a handler that changes the bytes, such as TLS
+     * @param to the peer, which must have no such handler
      */
-    void goDirect(EpollSocketChannel from, EpollSocketChannel to) {
+    void goDirect(@Nullable EpollSocketChannel from, EpollSocketChannel to) {
         direct = to;
-        reads = RelayBufferAllocator.of(from, to, loop);
+        reads = from == null ? null : RelayBufferAllocator.of(from, to, loop);
     }
 
     /** Forwards data that was read earlier. Takes ownership of it. */
@@ -200,6 +203,16 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Closes the other side once it has sent everything. */
+    void closePeer() {
+        if (direct != null && DirectSocket.canWrite(direct)) {
+            DirectSocket.close(direct);
+        } else {
+            peer.config().setAutoRead(false);
+            peer.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+        }
+    }
+
     boolean isInputOpen() {
         return inputOpen;
     }
@@ -210,7 +223,12 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
         inputOpen = false;
         stopSplicing();
-        if (!relay.lastInputEnded()) {
+        if (relay.lastInputEnded()) {
+            return;
+        }
+        if (direct != null && DirectSocket.canWrite(direct)) {
+            DirectSocket.endOutput(direct);
+        } else {
             peer.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> endPeerOutput());
         }
     }

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.unix.Socket;
 import java.io.IOException;
+import java.nio.channels.NotYetConnectedException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +39,18 @@ public final class DirectSocket {
                     .sendAddress(bytes.memoryAddress(), bytes.readerIndex(), bytes.writerIndex()));
         } catch (IOException e) {
             log.debug("could not write to {}: {}", channel, e.getMessage());
+        }
+    }
+
+    /**
+     * Ends the output of a plaintext channel that has no unsent data, and to which nothing more will be written. Netty's
+     * own method creates an exception with a stack trace each time. A failure is ignored, because reading reports it.
+     */
+    public static void endOutput(EpollSocketChannel channel) {
+        try {
+            ((Socket) channel.fd()).shutdown(false, true);
+        } catch (IOException | NotYetConnectedException e) {
+            log.debug("could not end the output of {}: {}", channel, e.getMessage());
         }
     }
 
