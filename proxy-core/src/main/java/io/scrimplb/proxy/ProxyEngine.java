@@ -94,7 +94,7 @@ public final class ProxyEngine implements ProxyServer {
     private final HomePageProbes homePages;
     private final HealthChecks checks;
     private final MemberReports members;
-    private final TunnelHub tunnels = new TunnelHub();
+    private final TunnelHub tunnels;
     private final Map<String, ListenerCounters> listenerCounters = new ConcurrentHashMap<>();
     private final AtomicReference<Snapshot> current;
     private volatile CompiledSpec compiled;
@@ -109,6 +109,7 @@ public final class ProxyEngine implements ProxyServer {
 
     private ProxyEngine(ProxyOptions options, LongSupplier clock) {
         loops = EventLoops.start(options.socketApis(), options.eventLoops(), clock);
+        tunnels = new TunnelHub(loops);
         loops.dialer().use(tunnels);
         tls = new TlsContextFactory(options.tlsLibraries());
         store = new ObjectStore(loops.memory(), clock);

@@ -3,6 +3,7 @@ package io.scrimplb.membership.jgroups;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
@@ -166,9 +167,13 @@ public final class JGroupsMembership implements Membership {
      * @param spec its addresses only serve to name this member until it is bound
      */
     public static JGroupsMembership create(
-            MembershipSpec spec, @Nullable Credentials credentials, SeedProvider seeds, MembershipEvents events)
+            MembershipSpec spec,
+            @Nullable Credentials credentials,
+            SeedProvider seeds,
+            MembershipEvents events,
+            ClusterSockets sockets)
             throws MembershipException {
-        return create(spec, credentials, ProtocolVersions.OWN, System::nanoTime, seeds, events);
+        return create(spec, credentials, ProtocolVersions.OWN, System::nanoTime, seeds, events, sockets);
     }
 
     private static JGroupsMembership create(
@@ -177,14 +182,15 @@ public final class JGroupsMembership implements Membership {
             ProtocolVersions versions,
             LongSupplier clock,
             SeedProvider seeds,
-            MembershipEvents events)
+            MembershipEvents events,
+            ClusterSockets sockets)
             throws MembershipException {
         StartChecks.lookUpHostName(SafeMessages::install, clock).ifPresent(log::warn);
         // A backend is about to connect. A load balancer may stay alone, and its clients should not wait for this work.
         if (credentials != null && spec.role() == Role.BACKEND) {
             startThread("scrimp-rehearse", credentials::warmUp);
         }
-        MemberNetwork network = MemberNetwork.create(spec, credentials, versions, clock);
+        MemberNetwork network = MemberNetwork.create(spec, credentials, versions, clock, sockets);
         return startOrRelease(spec, () -> new JGroupsMembership(spec, seeds, events, network), network::close);
     }
 
@@ -201,7 +207,7 @@ public final class JGroupsMembership implements Membership {
             SeedProvider seeds,
             MembershipEvents events)
             throws MembershipException {
-        JGroupsMembership membership = create(spec, credentials, versions, clock, seeds, events);
+        JGroupsMembership membership = create(spec, credentials, versions, clock, seeds, events, ClusterSockets.nio());
         try {
             membership.bind(spec);
         } catch (MembershipException | RuntimeException | Error e) {

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipException.Reason;
 import io.scrimplb.membership.MembershipSpec;
@@ -34,13 +35,14 @@ final class ClusterPort {
      * @param accepted called on the event loop with each new connection
      * @throws MembershipException if the address does not belong to this machine, or no port is free
      */
-    static Channel bind(MembershipSpec spec, EventLoop loop, Consumer<Channel> accepted) throws MembershipException {
+    static Channel bind(MembershipSpec spec, ClusterSockets sockets, EventLoop loop, Consumer<Channel> accepted)
+            throws MembershipException {
         InetAddress at = spec.bindAddress();
         // If the system chooses the port, there is no range to try.
         int last = spec.bindPort() == 0 ? 0 : Math.min(MAX_PORT, spec.bindPort() + spec.portRange());
         @Nullable Throwable failure = null;
         for (int port = spec.bindPort(); port <= last; port++) {
-            ChannelFuture bound = bind(new InetSocketAddress(at, port), loop, accepted);
+            ChannelFuture bound = bind(new InetSocketAddress(at, port), sockets, loop, accepted);
             if (bound.isSuccess()) {
                 if (port != spec.bindPort()) {
                     log.info("cluster port {} is taken; using {}", spec.bindPort(), port);
@@ -58,13 +60,13 @@ final class ClusterPort {
      *
      * @return the new channel, which listens at the old address if the new one cannot be bound
      */
-    static Channel rebind(Channel server, InetAddress address, Consumer<Channel> accepted) {
+    static Channel rebind(Channel server, ClusterSockets sockets, InetAddress address, Consumer<Channel> accepted) {
         InetSocketAddress old = (InetSocketAddress) server.localAddress();
         EventLoop loop = server.eventLoop();
         server.close().awaitUninterruptibly();
         // The JDK releases the port only when the event loop next polls its selector.
         loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
-        ChannelFuture bound = bind(new InetSocketAddress(address, old.getPort()), loop, accepted);
+        ChannelFuture bound = bind(new InetSocketAddress(address, old.getPort()), sockets, loop, accepted);
         if (!bound.isSuccess()) {
             log.error(
                     "other machines cannot join, because cluster port {} cannot be bound on {}: stop the program that"
@@ -72,21 +74,23 @@ final class ClusterPort {
                     old.getPort(),
                     address.getHostAddress());
             bound.channel().close();
-            bound = bind(old, loop, accepted);
+            bound = bind(old, sockets, loop, accepted);
         }
         bound.channel().config().setAutoRead(true);
         return bound.channel();
     }
 
-    private static ChannelFuture bind(InetSocketAddress at, EventLoop loop, Consumer<Channel> accepted) {
-        Channel server = new ClusterServerChannel(connection -> {
+    private static ChannelFuture bind(
+            InetSocketAddress at, ClusterSockets sockets, EventLoop loop, Consumer<Channel> accepted) {
+        Channel server = sockets.servers().newChannel();
+        server.pipeline().addLast(new Acceptance(connection -> {
             connection.pipeline().addLast(new ChannelInitializer<Channel>() {
                 @Override
                 protected void initChannel(Channel channel) {
                     accepted.accept(channel);
                 }
             });
-        });
+        }));
         server.config().setAutoRead(false);
         server.config().setOption(ChannelOption.SO_BACKLOG, BACKLOG);
         server.config().setOption(ChannelOption.SO_REUSEADDR, true);

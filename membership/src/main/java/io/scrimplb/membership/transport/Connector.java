@@ -5,7 +5,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.socket.nio.NioSocketChannel;
+import io.scrimplb.membership.ClusterSockets;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -19,12 +19,19 @@ final class Connector {
     private static final long WAITED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final EventLoop loop;
+    private final ClusterSockets sockets;
     private final Connections connections;
     private final ConnectionFactory factory;
     private final LongSupplier clock;
 
-    Connector(EventLoop loop, Connections connections, ConnectionFactory factory, LongSupplier clock) {
+    Connector(
+            EventLoop loop,
+            ClusterSockets sockets,
+            Connections connections,
+            ConnectionFactory factory,
+            LongSupplier clock) {
         this.loop = loop;
+        this.sockets = sockets;
         this.connections = connections;
         this.factory = factory;
         this.clock = clock;
@@ -53,7 +60,7 @@ final class Connector {
         new Bootstrap()
                 .disableResolver()
                 .group(loop)
-                .channel(NioSocketChannel.class)
+                .channelFactory(sockets.clients())
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override

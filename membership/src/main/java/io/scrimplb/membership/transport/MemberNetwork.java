@@ -2,9 +2,9 @@ package io.scrimplb.membership.transport;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
-import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.ClusterProblem;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
@@ -52,6 +52,7 @@ public final class MemberNetwork implements AutoCloseable {
     private final ProtocolVersions versions;
     private final LongSupplier clock;
     private final ClusterEventLoops group;
+    private final ClusterSockets sockets;
     private final EventLoop loop;
     private final TlsHandshakes handshakes;
     private final Optional<TrustMonitor> trust;
@@ -74,7 +75,9 @@ public final class MemberNetwork implements AutoCloseable {
             @Nullable Credentials credentials,
             ProtocolVersions versions,
             LongSupplier clock,
+            ClusterSockets sockets,
             ClusterEventLoops group) {
+        this.sockets = sockets;
         this.versions = versions;
         this.clock = clock;
         this.group = group;
@@ -90,7 +93,7 @@ public final class MemberNetwork implements AutoCloseable {
                 credentials == null ? null : new Tunnels(credentials, handshakes, trust.orElseThrow(), connections);
         JoinPolicy policy = new JoinPolicy(spec.clusterName(), versions, this::self, Clock.systemUTC());
         ConnectionFactory factory = new ConnectionFactory(connections, policy, handshakes, trust, tunnels);
-        this.connector = new Connector(loop, connections, factory, clock);
+        this.connector = new Connector(loop, sockets, connections, factory, clock);
         this.watch = new NetworkWatch(loop, connections);
     }
 
@@ -205,12 +208,16 @@ public final class MemberNetwork implements AutoCloseable {
      *     Retries and periodic checks do not use it
      */
     public static MemberNetwork create(
-            MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, LongSupplier clock) {
+            MembershipSpec spec,
+            @Nullable Credentials credentials,
+            ProtocolVersions versions,
+            LongSupplier clock,
+            ClusterSockets sockets) {
         ClusterEventLoops group =
-                new ClusterEventLoops(1, new DefaultThreadFactory("scrimp-cluster", true), NioIoHandler.newFactory());
+                new ClusterEventLoops(1, new DefaultThreadFactory("scrimp-cluster", true), sockets.io());
         boolean created = false;
         try {
-            MemberNetwork network = new MemberNetwork(spec, credentials, versions, clock, group);
+            MemberNetwork network = new MemberNetwork(spec, credentials, versions, clock, sockets, group);
             created = true;
             return network;
         } finally {
@@ -232,7 +239,7 @@ public final class MemberNetwork implements AutoCloseable {
         if (connections.closing()) {
             throw new MembershipException(MembershipException.Reason.FAILED, "this member is stopping");
         }
-        Channel bound = ClusterPort.bind(spec, loop, this::accepted);
+        Channel bound = ClusterPort.bind(spec, sockets, loop, this::accepted);
         server = bound;
         address = addressAt(spec, ((InetSocketAddress) bound.localAddress()).getPort());
         watch.watchListening(listenAddresses(spec));
@@ -244,7 +251,7 @@ public final class MemberNetwork implements AutoCloseable {
     /** Moves the cluster port to another local address. Must not be called on the event loop. */
     public synchronized void listenOn(InetAddress local) {
         if (server != null && !connections.closing()) {
-            server = ClusterPort.rebind(server, local, this::accepted);
+            server = ClusterPort.rebind(server, sockets, local, this::accepted);
         }
     }
 

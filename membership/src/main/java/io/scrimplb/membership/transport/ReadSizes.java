@@ -3,6 +3,7 @@ package io.scrimplb.membership.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.util.UncheckedBooleanSupplier;
 
 /**
  * Controls how many bytes are read from a connection at a time. The sizes are changed in place, because Netty ignores a
@@ -27,7 +28,7 @@ final class ReadSizes extends AdaptiveRecvByteBufAllocator {
     }
 
     /**
-     * Switches to larger reads when a connection becomes a tunnel. Tunnels run on a separate event loop, so large reads
+     * Switches to larger reads when a connection becomes a tunnel. Tunnels move to other event loops, so large reads
      * cannot delay heartbeats.
      */
     void enlarge() {
@@ -38,11 +39,25 @@ final class ReadSizes extends AdaptiveRecvByteBufAllocator {
     @Override
     @SuppressWarnings("deprecation") // Netty has no other way to wrap a handle.
     public Handle newHandle() {
-        return new DelegatingHandle(super.newHandle()) {
-            @Override
-            public ByteBuf allocate(ByteBufAllocator allocator) {
-                return allocator.ioBuffer(factor * guess());
-            }
-        };
+        return new ScaledHandle((ExtendedHandle) super.newHandle());
+    }
+
+    private final class ScaledHandle extends DelegatingHandle implements ExtendedHandle {
+        private final ExtendedHandle adaptive;
+
+        ScaledHandle(ExtendedHandle adaptive) {
+            super(adaptive);
+            this.adaptive = adaptive;
+        }
+
+        @Override
+        public ByteBuf allocate(ByteBufAllocator allocator) {
+            return allocator.ioBuffer(factor * guess());
+        }
+
+        @Override
+        public boolean continueReading(UncheckedBooleanSupplier maybeMore) {
+            return adaptive.continueReading(maybeMore);
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.membership.jgroups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.MemberAddress;
@@ -35,7 +36,8 @@ final class FailureDetectorTest {
             new MembershipSpec("test", Role.LOAD_BALANCER, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
 
     private final StoppedClock clock = new StoppedClock();
-    private final MemberNetwork network = MemberNetwork.create(SPEC, null, ProtocolVersions.OWN, clock);
+    private final MemberNetwork network =
+            MemberNetwork.create(SPEC, null, ProtocolVersions.OWN, clock, ClusterSockets.nio());
     private final FailureDetector detector = new FailureDetector(() -> {});
     private final Neighbour neighbour = new Neighbour(detector);
 

@@ -7,6 +7,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
@@ -43,7 +44,7 @@ final class ClusterPortTest {
                 new ClusterEventLoops(1, new DefaultThreadFactory("lasting", true), NioIoHandler.newFactory());
         try {
             MembershipSpec spec = new MembershipSpec("test", Role.LOAD_BALANCER, "lb", here, 0, 0, null, 0);
-            Channel port = ClusterPort.bind(spec, loops.next(), connection -> accepted.release());
+            Channel port = ClusterPort.bind(spec, ClusterSockets.nio(), loops.next(), connection -> accepted.release());
             port.config().setRecvByteBufAllocator(new OutOfMemory());
             port.config().setAutoRead(true);
 

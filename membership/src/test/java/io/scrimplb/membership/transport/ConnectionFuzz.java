@@ -4,6 +4,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
@@ -42,7 +43,8 @@ public final class ConnectionFuzz {
         try {
             var spec = new MembershipSpec(
                     "test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
-            MemberNetwork network = MemberNetwork.create(spec, credentials, ProtocolVersions.OWN, new StoppedClock());
+            MemberNetwork network = MemberNetwork.create(
+                    spec, credentials, ProtocolVersions.OWN, new StoppedClock(), ClusterSockets.nio());
             network.bind(spec);
             return network;
         } catch (MembershipException e) {

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Applicant;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
@@ -167,7 +168,8 @@ final class ControlHandlerTest {
 
     private MemberNetwork listen(Role role, Credentials credentials) throws MembershipException {
         var spec = new MembershipSpec("test", role, "one", LOOPBACK, 0, 0, null, 0);
-        MemberNetwork member = MemberNetwork.create(spec, credentials, ProtocolVersions.OWN, new StoppedClock());
+        MemberNetwork member =
+                MemberNetwork.create(spec, credentials, ProtocolVersions.OWN, new StoppedClock(), ClusterSockets.nio());
         opened.add(member);
         member.bind(spec);
         return member;

@@ -3,6 +3,7 @@ package io.scrimplb.membership.transport;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -23,7 +24,11 @@ class ProtocolDetectorTest {
         var spec =
                 new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
         MemberNetwork network = MemberNetwork.create(
-                spec, secured ? TestCredentials.of(ClusterSecret.generate()) : null, ProtocolVersions.OWN, clock);
+                spec,
+                secured ? TestCredentials.of(ClusterSecret.generate()) : null,
+                ProtocolVersions.OWN,
+                clock,
+                ClusterSockets.nio());
         network.bind(spec);
         return network;
     }

@@ -19,6 +19,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.FixedLengthFrameDecoder;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -61,7 +62,8 @@ final class TunnelPortTest {
 
     private MemberNetwork member(Role role, Credentials credentials) throws Exception {
         MembershipSpec spec = new MembershipSpec("test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
-        MemberNetwork network = MemberNetwork.create(spec, credentials, ProtocolVersions.OWN, new StoppedClock());
+        MemberNetwork network =
+                MemberNetwork.create(spec, credentials, ProtocolVersions.OWN, new StoppedClock(), ClusterSockets.nio());
         network.bind(spec);
         networks.add(network);
         return network;

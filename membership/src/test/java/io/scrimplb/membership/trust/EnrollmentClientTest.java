@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.membership.Applicant;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -76,7 +77,8 @@ final class EnrollmentClientTest {
     private Applicant ask(EnrollmentClient client, Credentials server) throws Exception {
         var spec =
                 new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
-        try (MemberNetwork network = MemberNetwork.create(spec, server, ProtocolVersions.OWN, new StoppedClock())) {
+        try (MemberNetwork network =
+                MemberNetwork.create(spec, server, ProtocolVersions.OWN, new StoppedClock(), ClusterSockets.nio())) {
             network.trust().orElseThrow().acceptEnrollments((applicant, request) -> {
                 applicants.add(applicant);
                 return CompletableFuture.completedFuture(request);

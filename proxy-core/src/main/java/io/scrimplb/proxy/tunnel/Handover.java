@@ -56,7 +56,8 @@ final class Handover implements Runnable {
         }
     }
 
-    private static boolean execute(EventLoop loop, Runnable task) {
+    /** Submits a task and wakes the loop. Returns false if the loop has terminated. */
+    static boolean execute(EventLoop loop, Runnable task) {
         try {
             loop.execute(task);
             return true;

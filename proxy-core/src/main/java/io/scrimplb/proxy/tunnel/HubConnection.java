@@ -4,13 +4,15 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * The load balancer's end of a tunnel connection. All streams are opened from this end. Confined to the tunnel thread.
+ * The load balancer's end of a tunnel connection. All streams are opened from this end. Confined to the
+ * connection's event loop, except for the methods by which {@link HubTunnel} chooses a connection.
  */
 final class HubConnection extends TunnelConnection {
     private static final int PING_TICKS = 2;
@@ -34,15 +36,17 @@ final class HubConnection extends TunnelConnection {
     static final int MAX_CONTROL_FRAMES = 32;
 
     private final Consumer<HubConnection> changed;
-    private long slot = -1;
-    private long allowedStreams = MAX_STREAMS;
+    private volatile long slot = -1;
+    private volatile long allowedStreams = MAX_STREAMS;
+    private volatile int openStreams;
+    private volatile boolean refusesStreams;
     private int nextId = 1;
     private int controlFrames;
     private boolean retired;
 
     /** @param changed called when the connection becomes ready, and when it stops accepting new streams */
-    HubConnection(Channel channel, Consumer<HubConnection> changed) {
-        super(channel, false, new Http2Settings().pushEnabled(false).maxConcurrentStreams(0), PING_TICKS);
+    HubConnection(Channel channel, Loop loop, Consumer<HubConnection> changed) {
+        super(channel, loop, false, new Http2Settings().pushEnabled(false).maxConcurrentStreams(0), PING_TICKS);
         this.changed = changed;
     }
 
@@ -57,11 +61,21 @@ final class HubConnection extends TunnelConnection {
 
     /** Returns whether the backend accepts new streams on this connection. */
     boolean isReady() {
-        return slot >= 0 && !retired && channel.isActive();
+        return slot >= 0 && !refusesStreams && channel.isActive();
     }
 
     boolean hasRoom() {
-        return isReady() && streams().size() < allowedStreams && nextId > 0;
+        return isReady() && openStreams < allowedStreams;
+    }
+
+    /** Takes effect at once, from any thread. */
+    void refuseStreams() {
+        refusesStreams = true;
+    }
+
+    @Override
+    void streamClosed(WireStream stream) {
+        openStreams = streams().size();
     }
 
     /**
@@ -69,14 +83,14 @@ final class HubConnection extends TunnelConnection {
      * small requests avoid a connection that carries a download.
      */
     long load() {
-        return isUnresponsive() ? Long.MAX_VALUE : streams().size() + recentBytes() / WireStream.INITIAL_WINDOW_BYTES;
+        return isUnresponsive() ? Integer.MAX_VALUE : openStreams + recentBytes() / WireStream.INITIAL_WINDOW_BYTES;
     }
 
     /**
-     * Opens a stream and asks the backend to connect it to {@code target}. Call this only if {@code hasRoom()} is true.
+     * Opens a stream and asks the backend to connect it to its target. Call this only if {@code hasRoom()} is true.
      */
-    void open(TunnelStream stream, TunnelTarget target) {
-        stream.setTarget(target);
+    void open(TunnelStream stream) {
+        TunnelTarget target = stream.target();
         int id = nextId;
         nextId += 2;
         Http2Headers head = new DefaultHttp2Headers()
@@ -88,6 +102,11 @@ final class HubConnection extends TunnelConnection {
         }
         writer.writeHead(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
         stream.begin(add(id));
+        openStreams = streams().size();
+        if (nextId < 0) {
+            retire();
+            changed.accept(this);
+        }
         if (id >= MANY_STREAMS) {
             goAway();
         }
@@ -97,6 +116,7 @@ final class HubConnection extends TunnelConnection {
     void retire() {
         if (!retired) {
             retired = true;
+            refuseStreams();
             wake();
             for (WireStream stream : streams().values()) {
                 if (stream.owner != null) {

@@ -40,6 +40,7 @@ final class ReceiveBacklog extends AbstractSweepable {
      * budget from now on.
      */
     void keepRest() {
+        unread.unshare();
         if (!unread.isEmpty() && sweepIndex() == NOT_SWEPT) {
             loop.addToSweep(this);
         }

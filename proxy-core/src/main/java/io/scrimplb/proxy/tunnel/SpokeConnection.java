@@ -92,7 +92,7 @@ final class SpokeConnection extends TunnelConnection {
             Function<TunnelTarget, Destination> destinations,
             Predicate<WireStream> makeRoom,
             Runnable changed) {
-        super(channel, true, settingsOf(slot), PING_TICKS);
+        super(channel, loops.loops().get(0), true, settingsOf(slot), PING_TICKS);
         this.loops = loops;
         this.loop = loops.loops().get(0);
         this.connectTimeout = connectTimeout;

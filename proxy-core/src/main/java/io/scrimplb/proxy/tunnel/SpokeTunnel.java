@@ -2,14 +2,15 @@ package io.scrimplb.proxy.tunnel;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.MessageExcerpt;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
 import io.scrimplb.proxy.transport.loop.Loop;
@@ -43,6 +44,7 @@ final class SpokeTunnel {
 
     private final InetSocketAddress loadBalancer;
     private final Loop loop;
+    private final ChannelFactory<Channel> sockets;
     private final SpokeTimeouts timeouts;
     private final Consumer<Channel> handshake;
     private final ConnectionFactory connectionFactory;
@@ -58,12 +60,13 @@ final class SpokeTunnel {
 
     SpokeTunnel(
             InetSocketAddress loadBalancer,
-            Loop loop,
+            EventLoops loops,
             SpokeTimeouts timeouts,
             Consumer<Channel> handshake,
             ConnectionFactory connectionFactory) {
         this.loadBalancer = loadBalancer;
-        this.loop = loop;
+        this.loop = loops.loops().get(0);
+        this.sockets = loops.api()::client;
         this.timeouts = timeouts;
         this.handshake = handshake;
         this.connectionFactory = connectionFactory;
@@ -143,7 +146,7 @@ final class SpokeTunnel {
             // throughput on a high-latency link.
             ChannelFuture connecting = new Bootstrap()
                     .group(loop.executor())
-                    .channel(NioSocketChannel.class)
+                    .channelFactory(sockets)
                     .option(
                             ChannelOption.CONNECT_TIMEOUT_MILLIS,
                             Math.toIntExact(timeouts.connect().toMillis()))

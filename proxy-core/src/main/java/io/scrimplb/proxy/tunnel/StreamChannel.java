@@ -189,13 +189,13 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         }
         try {
             unread.take(bytes);
+            deliver();
+            unread.keepRest();
         } catch (OutOfMemoryError e) {
             // Some data has been lost, so abort the stream rather than deliver it with a gap.
             bytes.release();
             cutOff();
         }
-        deliver();
-        unread.keepRest();
         memory.enforce();
     }
 

@@ -16,6 +16,7 @@ import io.netty.util.collection.IntObjectMap;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.TunnelException;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -96,6 +97,9 @@ abstract class TunnelConnection {
     private final List<TunnelStream> withNewBytes = new ArrayList<>();
     private long recentBytes;
 
+    /** A copy of {@link #recentBytes} for other threads, which is updated after each read and tick. */
+    private volatile long publishedBytes;
+
     /** Bytes received since the last connection window update. */
     private int receivedBytes;
 
@@ -117,7 +121,7 @@ abstract class TunnelConnection {
      * @param own settings to send in addition to the common settings
      * @param pingTicks the number of ticks between this side's pings
      */
-    TunnelConnection(Channel channel, boolean backend, Http2Settings own, int pingTicks) {
+    TunnelConnection(Channel channel, Loop loop, boolean backend, Http2Settings own, int pingTicks) {
         this.channel = channel;
         this.backend = backend;
         this.pingTicks = pingTicks;
@@ -127,7 +131,7 @@ abstract class TunnelConnection {
             // Turn off the TLS handler's merging of small writes, because TunnelWriter already merges frames.
             tls.setWrapDataSize(0);
         }
-        this.writer = new TunnelWriter(channel);
+        this.writer = new TunnelWriter(channel, loop.sendingTo(channel));
         this.reader = new TunnelReader(backend, new Frames(), this::onData, this::marked);
         channel.pipeline().addLast(new Events());
         this.timer = plan(TICK_MILLIS);
@@ -173,9 +177,9 @@ abstract class TunnelConnection {
         return channel.eventLoop().ticker().nanoTime();
     }
 
-    /** Returns the approximate number of bytes sent and received in the last second. */
+    /** Returns the approximate number of bytes sent and received in the last second. Thread-safe. */
     final long recentBytes() {
-        return recentBytes;
+        return publishedBytes;
     }
 
     /** Counts bytes that were sent or received. */
@@ -273,6 +277,7 @@ abstract class TunnelConnection {
      */
     void tick() {
         recentBytes = idle ? 0 : recentBytes / 2;
+        publishedBytes = recentBytes;
         ticks++;
         for (WireStream stream : streams.values()) {
             stream.sweep();
@@ -450,6 +455,7 @@ abstract class TunnelConnection {
                 stream.deliver();
             }
             withNewBytes.clear();
+            publishedBytes = recentBytes;
         }
 
         @Override

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.Channel;
-import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.Dialer;
@@ -14,15 +13,16 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Manages the load balancer's end of all tunnels. Backends open the tunnel connections, and the caller passes them to
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each backend is assigned a synthetic {@link TunnelAddress}. Connecting to that address opens a stream through the
  * backend's tunnel. If the tunnel is down, the attempt waits up to the connect timeout.
  *
- * <p>All tunnels run on one thread, which starts on first use. Thread-safe; only {@link #close} blocks.
+ * <p>A tunnel's connections are spread over the proxy's event loops. Thread-safe, and no method blocks.
  */
 public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     /**
@@ -42,9 +42,6 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
 
     private static final Duration EARLY = Duration.ofSeconds(5);
 
-    /** Interval at which unused tunnels are removed. */
-    private static final long SWEEP_SECONDS = 30;
-
     /**
      * The addresses of a tunnel connection, as seen by the load balancer.
      *
@@ -52,29 +49,37 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
      */
     public record Ends(InetAddress remote, InetAddress local) {}
 
+    private static final Logger log = LoggerFactory.getLogger(TunnelHub.class);
+
     private final Duration earlyLimit;
     private final ByteAllowance datagrams = new ByteAllowance(DatagramFrames.ALL_WAITING_BYTES);
     private final Map<InetAddress, HubTunnel> tunnels = new ConcurrentHashMap<>();
 
-    // These fields are confined to the tunnel thread.
+    private final SocketApi api;
+    private final List<Loop> loops;
+
+    // These fields are guarded by this.
     private final Map<String, InetAddress> addresses = new HashMap<>();
-    private final Map<Channel, String> early = new LinkedHashMap<>();
+    private final Set<Arrival> arrivals = new HashSet<>();
+    private final Set<Arrival> early = new LinkedHashSet<>();
+    private int turn;
     private boolean goingAway;
-
-    private volatile @Nullable EventLoops thread;
-
-    /** Guarded by this. */
     private boolean closed;
 
-    public TunnelHub() {
-        this(EARLY);
+    /** An open connection of a backend. */
+    private record Arrival(String backend, Channel channel, Loop loop) {}
+
+    public TunnelHub(EventLoops loops) {
+        this(loops, EARLY);
     }
 
     /**
      * @param earlyLimit a backend may connect before {@code bind} has assigned it an address. This is how long such a
      *     connection may wait
      */
-    TunnelHub(Duration earlyLimit) {
+    TunnelHub(EventLoops loops, Duration earlyLimit) {
+        this.api = loops.api();
+        this.loops = loops.loops();
         this.earlyLimit = earlyLimit;
     }
 
@@ -84,34 +89,38 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
      *
      * @param backend the backend's identity, as in {@link #accept}
      */
-    public void bind(String backend, InetAddress address) {
-        run(() -> {
-            if (address.equals(addresses.get(backend))) {
-                return;
+    public synchronized void bind(String backend, InetAddress address) {
+        if (address.equals(addresses.get(backend))) {
+            return;
+        }
+        unbind(backend);
+        if (addresses.values().remove(address)) {
+            tunnel(address).retire();
+        }
+        addresses.put(backend, address);
+        for (Arrival arrival : List.copyOf(early)) {
+            if (arrival.backend().equals(backend)) {
+                early.remove(arrival);
+                begin(address, arrival);
             }
-            forget(backend);
-            if (addresses.values().remove(address)) {
-                tunnel(address).retire();
-            }
-            addresses.put(backend, address);
-            for (Channel channel : List.copyOf(early.keySet())) {
-                if (early.remove(channel, backend)) {
-                    begin(address, channel);
-                }
-            }
-        });
+        }
     }
 
     /** Removes a backend's address and closes its tunnel. */
-    public void unbind(String backend) {
-        run(() -> forget(backend));
-    }
-
-    private void forget(String backend) {
+    public synchronized void unbind(String backend) {
         InetAddress address = addresses.remove(backend);
         if (address != null) {
             tunnel(address).cut();
+            Set<InetAddress> bound = Set.copyOf(addresses.values());
+            tunnels.entrySet()
+                    .removeIf(known ->
+                            !bound.contains(known.getKey()) && known.getValue().isUnused());
         }
+    }
+
+    /** Returns the kind of channel that {@link #accept} takes. */
+    SocketApi socketApi() {
+        return api;
     }
 
     /**
@@ -119,47 +128,85 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
      * assigned the backend an address.
      *
      * @param backend the backend's identity, which the caller has verified
-     * @param channel an unregistered NIO channel that is not reading and has only TLS handlers
+     * @param channel an unregistered channel of the loops' socket API, which is not reading and has only TLS handlers
      */
-    public void accept(String backend, Channel channel) {
-        boolean taken = run(() -> loop().register(channel).addListener(done -> {
-            InetAddress address = addresses.get(backend);
-            if (!done.isSuccess()) {
-                channel.unsafe().closeForcibly();
-            } else if (address != null) {
-                begin(address, channel);
-            } else {
-                keepEarly(backend, channel);
-            }
-        }));
-        if (!taken) {
+    public synchronized void accept(String backend, Channel channel) {
+        if (closed) {
             channel.unsafe().closeForcibly();
+            return;
         }
-    }
-
-    private void keepEarly(String backend, Channel channel) {
-        if (early.size() >= MAX_EARLY) {
-            dropEarly(early.keySet().iterator().next());
-        }
-        early.put(channel, backend);
-        var deadline = loop().schedule(() -> dropEarly(channel), earlyLimit.toMillis(), TimeUnit.MILLISECONDS);
-        channel.closeFuture().addListener(done -> {
-            deadline.cancel(false);
-            early.remove(channel);
+        Arrival arrival = new Arrival(backend, channel, loopFor(backend));
+        arrivals.add(arrival);
+        arrival.loop().executor().register(channel).addListener(done -> {
+            if (done.isSuccess()) {
+                registered(arrival);
+            } else {
+                log.debug("could not take over a tunnel: {}", done.cause().toString());
+                channel.unsafe().closeForcibly();
+                forget(arrival);
+            }
         });
     }
 
-    private void dropEarly(Channel channel) {
-        if (early.remove(channel) != null) {
-            LingeringClose.reset(channel);
+    /** Returns the loop with the fewest connections of this backend. Equal loops take turns. */
+    private Loop loopFor(String backend) {
+        int[] counts = new int[loops.size()];
+        for (Arrival other : arrivals) {
+            if (other.backend().equals(backend)) {
+                counts[other.loop().index()]++;
+            }
+        }
+        turn = (turn + 1) % counts.length;
+        int best = turn;
+        for (int i = 0; i < counts.length; i++) {
+            if (counts[i] < counts[best]) {
+                best = i;
+            }
+        }
+        return loops.get(best);
+    }
+
+    private synchronized void registered(Arrival arrival) {
+        InetAddress address = addresses.get(arrival.backend());
+        if (address != null) {
+            begin(address, arrival);
+        } else {
+            keepEarly(arrival);
+        }
+        arrival.channel().closeFuture().addListener(closed -> forget(arrival));
+    }
+
+    private synchronized void forget(Arrival arrival) {
+        arrivals.remove(arrival);
+        early.remove(arrival);
+    }
+
+    private void keepEarly(Arrival arrival) {
+        if (early.size() >= MAX_EARLY) {
+            dropEarly(early.iterator().next());
+        }
+        early.add(arrival);
+        var deadline = arrival.loop()
+                .executor()
+                .schedule(() -> dropEarly(arrival), earlyLimit.toMillis(), TimeUnit.MILLISECONDS);
+        arrival.channel().closeFuture().addListener(done -> deadline.cancel(false));
+    }
+
+    private synchronized void dropEarly(Arrival arrival) {
+        if (early.remove(arrival)) {
+            reset(arrival);
         }
     }
 
-    private void begin(InetAddress address, Channel channel) {
-        if (goingAway || !channel.isActive()) {
-            LingeringClose.reset(channel);
+    private static void reset(Arrival arrival) {
+        Handover.execute(arrival.loop().executor(), () -> LingeringClose.reset(arrival.channel()));
+    }
+
+    private void begin(InetAddress address, Arrival arrival) {
+        if (goingAway) {
+            reset(arrival);
         } else {
-            tunnel(address).add(channel);
+            tunnel(address).add(arrival.channel(), arrival.loop());
         }
     }
 
@@ -188,11 +235,12 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
 
     private TunnelStream open(StreamChannel channel, Dial dial, boolean udp, long flow) {
         InetSocketAddress endpoint = dial.endpoint();
-        TunnelStream stream = new TunnelStream(channel, loopOr(channel.eventLoop()));
+        TunnelStream stream = new TunnelStream(channel, channel.eventLoop());
         stream.setFlow(flow);
         stream.setForStranger(dial.forStranger());
         stream.setClientNumber(channel.clientNumber());
-        run(() -> tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream, TunnelTarget.of(endpoint, udp)));
+        stream.setTarget(TunnelTarget.of(endpoint, udp));
+        tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream);
         return stream;
     }
 
@@ -228,79 +276,16 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
      * Tells the backends that this load balancer is stopping, so that they connect to its successor. The tunnels keep
      * working until {@link #close} is called.
      */
-    public void goAway() {
-        if (thread != null) {
-            run(() -> {
-                goingAway = true;
-                tunnels.values().forEach(HubTunnel::goAway);
-            });
-        }
+    public synchronized void goAway() {
+        goingAway = true;
+        tunnels.values().forEach(HubTunnel::goAway);
     }
 
-    /**
-     * Returns an executor for watchdog checks of the tunnel thread. If there is no tunnel thread, tasks run on the
-     * caller's thread.
-     */
-    public Executor thread() {
-        return task -> {
-            if (thread == null || !run(task)) {
-                task.run();
-            }
-        };
-    }
-
-    /** Submits a task to the tunnel thread. Returns false if the hub is closed. */
-    private boolean run(Runnable task) {
-        try {
-            loop().execute(task);
-            return true;
-        } catch (RejectedExecutionException e) {
-            return false;
-        }
-    }
-
-    /** Returns the tunnel thread's event loop, or {@code ifClosed} if the hub is closed. */
-    private EventLoop loopOr(EventLoop ifClosed) {
-        try {
-            return loop();
-        } catch (RejectedExecutionException e) {
-            return ifClosed;
-        }
-    }
-
-    private EventLoop loop() {
-        EventLoops running = thread;
-        return (running == null ? start() : running).loops().get(0).executor();
-    }
-
-    private synchronized EventLoops start() {
-        EventLoops running = thread;
-        if (running == null) {
-            if (closed) {
-                throw new RejectedExecutionException("the tunnels are closed");
-            }
-            running = EventLoops.single(SocketApi.NIO);
-            thread = running;
-            loop().scheduleWithFixedDelay(
-                            () -> tunnels.values().removeIf(HubTunnel::isUnused),
-                            SWEEP_SECONDS,
-                            SWEEP_SECONDS,
-                            TimeUnit.SECONDS);
-        }
-        return running;
-    }
-
-    /** Closes all tunnels. Blocks for a few seconds at most. */
+    /** Closes all tunnels. Call this before the event loops stop. */
     @Override
-    public void close() {
-        EventLoops running;
-        synchronized (this) {
-            closed = true;
-            running = thread;
-        }
-        if (running != null) {
-            run(() -> tunnels.values().forEach(HubTunnel::cut));
-            running.close();
-        }
+    public synchronized void close() {
+        goingAway = true;
+        closed = true;
+        tunnels.values().forEach(HubTunnel::cut);
     }
 }

@@ -53,7 +53,7 @@ public final class TunnelSpoke implements AutoCloseable {
 
     private final long maxStreams;
     private final SpokeTimeouts timeouts;
-    private final EventLoops loops = EventLoops.single(SocketApi.NIO);
+    private final EventLoops loops = EventLoops.single(SocketApi.best());
     private final Loop loop = loops.loops().get(0);
     private final Consumer<Channel> handshake;
     private final Function<TunnelTarget, Destination> destinations;
@@ -145,8 +145,8 @@ public final class TunnelSpoke implements AutoCloseable {
             }
         });
         for (InetSocketAddress address : wanted) {
-            SpokeTunnel tunnel =
-                    tunnels.computeIfAbsent(address, to -> new SpokeTunnel(to, loop, timeouts, handshake, this::begin));
+            SpokeTunnel tunnel = tunnels.computeIfAbsent(
+                    address, to -> new SpokeTunnel(to, loops, timeouts, handshake, this::begin));
             tunnel.verify();
             tunnel.check();
         }

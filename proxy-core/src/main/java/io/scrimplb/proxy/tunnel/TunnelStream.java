@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class TunnelStream {
     private final StreamChannel channel;
-    private final EventLoop tunnels;
+
+    /** The loop that this half is confined to. It changes only before the stream is connected. */
+    private volatile EventLoop tunnels;
 
     /** The underlying HTTP/2 stream, or null while this stream is waiting for a tunnel connection. */
     private volatile @Nullable WireStream wire;
@@ -163,6 +165,21 @@ final class TunnelStream {
         abandoned = givenUp;
     }
 
+    EventLoop requestLoop() {
+        return channel.eventLoop();
+    }
+
+    /** Confines this half to another loop, and continues there. The caller must not use the stream afterwards. */
+    void moveTo(EventLoop loop, Runnable next) {
+        tunnels = loop;
+        ask(next);
+    }
+
+    /** Runs a task on this half's loop, but never inline. May be called from any thread. */
+    void runLater(Runnable task) {
+        Handover.execute(tunnels, () -> ask(task));
+    }
+
     boolean isClosed() {
         return closed;
     }
@@ -245,7 +262,7 @@ final class TunnelStream {
     }
 
     /**
-     * Buffers a copy of received bytes until {@link #deliver} is called. Returns true if the buffer was empty before.
+     * Keeps received bytes until {@link #deliver} is called. Returns true if the buffer was empty before.
      */
     boolean received(ByteBuf bytes, int length) {
         ByteQueue waiting = arrived;
@@ -254,7 +271,7 @@ final class TunnelStream {
             waiting = new ByteQueue();
             arrived = waiting;
         }
-        waiting.copy(bytes, length);
+        waiting.share(bytes, length);
         return first;
     }
 
@@ -319,11 +336,13 @@ final class TunnelStream {
     }
 
     private boolean ask(Runnable task) {
-        if (tunnels.inEventLoop()) {
+        EventLoop owner = tunnels;
+        if (owner.inEventLoop()) {
             task.run();
             return true;
         }
-        return Handover.run(channel.eventLoop(), tunnels, task);
+        // Ask again there, because the stream may move meanwhile.
+        return Handover.run(channel.eventLoop(), owner, () -> ask(task));
     }
 
     /**

@@ -16,6 +16,7 @@ import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.scrimplb.proxy.transport.TunnelException;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
+import io.scrimplb.proxy.transport.loop.SendBuffer;
 import io.scrimplb.proxy.transport.stream.Http2Frames;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -58,6 +59,7 @@ final class TunnelWriter {
     private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
 
     private final Channel channel;
+    private final SendBuffer sending;
     private final Http2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
     private final ArrayDeque<WireStream> turns = new ArrayDeque<>();
     private final Runnable scheduledFlush = () -> {
@@ -78,13 +80,15 @@ final class TunnelWriter {
     private @Nullable ChannelFuture pingWrite;
 
     private boolean flushScheduled;
+    private boolean flushing;
 
     // Limits set by the peer.
     private long connectionWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     private int firstWindow = Http2CodecUtil.DEFAULT_WINDOW_SIZE;
     private int frameBytes = Http2CodecUtil.DEFAULT_MAX_FRAME_SIZE;
 
-    TunnelWriter(Channel channel) {
+    TunnelWriter(Channel channel, SendBuffer sending) {
+        this.sending = sending;
         this.channel = channel;
         this.turnBytes = Math.min(MAX_FRAME_BYTES, channel.config().getWriteBufferHighWaterMark());
         this.pingWrite = channel.newSucceededFuture();
@@ -198,17 +202,23 @@ final class TunnelWriter {
 
     /** Writes pending frames for as long as the channel is writable. */
     void flush() {
+        // Sending can run the handlers of another channel, which may close one of our streams.
+        if (flushing) {
+            return;
+        }
+        flushing = true;
         try {
             while (channel.isWritable() && (control != null || (!turns.isEmpty() && connectionWindow > 0))) {
-                ByteBuf out = gather();
+                sending.sendNow(channel, gather());
                 if (pingWrite == null) {
-                    pingWrite = channel.writeAndFlush(out).addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
-                } else {
-                    channel.writeAndFlush(out, channel.voidPromise());
+                    pingWrite = channel.writeAndFlush(Unpooled.EMPTY_BUFFER)
+                            .addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
                 }
             }
         } catch (OutOfMemoryError e) {
             channel.pipeline().fireExceptionCaught(e);
+        } finally {
+            flushing = false;
         }
         if (control != null && control.readableBytes() > MAX_WAITING_CONTROL_BYTES) {
             channel.pipeline()
@@ -227,10 +237,16 @@ final class TunnelWriter {
         int streams = 0;
         for (Iterator<WireStream> next = turns.iterator(); next.hasNext() && size < room && window > 0; streams++) {
             int bytes = turnOf(next.next(), window);
+            int framed = bytes + HEAD_BYTES * ((bytes + frameBytes - 1) / frameBytes);
+            if (size > 0 && size + framed > SendBuffer.BATCH_BYTES) {
+                break;
+            }
             window -= bytes;
-            size += bytes + HEAD_BYTES * ((bytes + frameBytes - 1) / frameBytes);
+            size += framed;
         }
-        ByteBuf out = channel.alloc().directBuffer(size);
+        ByteBuf out = size <= SendBuffer.BATCH_BYTES
+                ? sending.borrowBatch(channel, size)
+                : channel.alloc().directBuffer(size);
         if (control != null) {
             out.writeBytes(control);
             control.release();

@@ -14,9 +14,10 @@
  * <p>Each UDP flow also uses one stream, with a custom method and a length prefix before each datagram ({@code
  * DatagramFrames}). The backend opens a socket for each flow ({@code SpokeFlows}).
  *
- * <p>{@code TunnelConnection} and {@code TunnelStream} are confined to the tunnel thread. {@code StreamChannel} is the
- * other half of a stream, and runs on the request's event loop. The two halves share no state and communicate by
- * submitting tasks.
+ * <p>{@code TunnelConnection} and {@code TunnelStream} are confined to the <em>tunnel thread</em>, which is the event loop
+ * of their connection. A backend has one such loop, and a load balancer spreads the connections over the loops of its
+ * proxy. {@code StreamChannel} is the other half of a stream, and runs on the request's event loop. That is usually the
+ * same loop, but the two halves share no state and communicate by submitting tasks.
  *
  * <p>{@code TunnelReader}, {@code TunnelWriter} and {@code WireStream} implement the subset of HTTP/2 that tunnels
  * need. Netty's codec would cost several allocations and copies per frame.

@@ -9,7 +9,9 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.scrimplb.proxy.transport.DetachedLoop;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -22,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class HostileBackendTest {
     private static final int FRAME_HEAD_BYTES = 9;
 
+    private final Loop loop = DetachedLoop.make();
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private final StalledOutput output = new StalledOutput();
     private HubConnection connection;
@@ -42,7 +45,7 @@ final class HostileBackendTest {
     void open() {
         channel.freezeTime();
         channel.pipeline().addLast(output);
-        connection = new HubConnection(channel, changed -> {});
+        connection = new HubConnection(channel, loop, changed -> {});
         channel.runPendingTasks();
         channel.releaseOutbound();
         send(Http2FrameTypes.SETTINGS, 0, 0, 0xf5, 0xc0, 0, 0, 0, 0);
@@ -52,6 +55,7 @@ final class HostileBackendTest {
     @AfterEach
     void close() {
         channel.finishAndReleaseAll();
+        DetachedLoop.close(loop);
     }
 
     private void send(int type, int flags, int stream, int... payload) {

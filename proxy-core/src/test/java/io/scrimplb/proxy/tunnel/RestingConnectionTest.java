@@ -8,7 +8,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.scrimplb.proxy.transport.DetachedLoop;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
@@ -22,12 +24,14 @@ final class RestingConnectionTest {
     private static final String SLOT = "f5c000000000";
     private static final String PING = "0000000000000000";
 
+    private final Loop loop = DetachedLoop.make();
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private HubConnection connection;
 
     @AfterEach
     void close() {
         channel.finishAndReleaseAll();
+        DetachedLoop.close(loop);
     }
 
     @Test
@@ -175,7 +179,7 @@ final class RestingConnectionTest {
 
     private void open() {
         channel.freezeTime();
-        connection = new HubConnection(channel, changed -> {});
+        connection = new HubConnection(channel, loop, changed -> {});
         send(Http2FrameTypes.SETTINGS, 0, SLOT);
         channel.releaseOutbound();
     }

@@ -3,15 +3,15 @@ package io.scrimplb.proxy.tunnel;
 import static io.scrimplb.testing.Patience.NEVER;
 import static org.awaitility.Awaitility.await;
 
-import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.channels.ServerSocketChannel;
-import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,25 +26,32 @@ public final class TestTunnel implements AutoCloseable {
 
     static final SpokeTimeouts NO_TIMEOUTS = new SpokeTimeouts(NEVER, NEVER, NEVER);
 
-    private final ServerSocketChannel port;
+    private final EventLoops acceptor;
+    private final Channel port;
+    private final InetSocketAddress address;
     private final Map<Integer, List<InetSocketAddress>> announced = new ConcurrentHashMap<>();
-    private final List<NioSocketChannel> accepted = new CopyOnWriteArrayList<>();
+    private final List<Channel> accepted = new CopyOnWriteArrayList<>();
     private final List<TunnelSpoke> spokes = new CopyOnWriteArrayList<>();
     private volatile TunnelHub hub;
 
     /** Has no backend yet, and no address for one. */
     public TestTunnel(TunnelHub hub) {
         this.hub = hub;
-        try {
-            // A backend reconnects to this port after it has been closed.
-            var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), RefusingAddress.portForLater());
-            port = ServerSocketChannel.open().bind(address, 500);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        Thread accepting = new Thread(this::accept, "test-tunnel");
-        accepting.setDaemon(true);
-        accepting.start();
+        acceptor = EventLoops.single(hub.socketApi());
+        port = hub.socketApi().newServer();
+        port.pipeline().addLast(new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext ctx, Object message) {
+                Channel channel = (Channel) message;
+                channel.config().setAutoRead(false);
+                TestTunnel.this.hub.accept("backend", channel);
+                accepted.add(channel);
+            }
+        });
+        acceptor.loops().get(0).executor().register(port).syncUninterruptibly();
+        // A backend reconnects to this port after it has been closed.
+        address = new InetSocketAddress(InetAddress.getLoopbackAddress(), RefusingAddress.portForLater());
+        port.bind(address).syncUninterruptibly();
     }
 
     /** With a backend whose tunnel is open. */
@@ -56,22 +63,8 @@ public final class TestTunnel implements AutoCloseable {
         return tunnel;
     }
 
-    private void accept() {
-        try {
-            while (true) {
-                SocketChannel socket = port.accept();
-                NioSocketChannel channel = new NioSocketChannel(socket);
-                channel.config().setAutoRead(false);
-                accepted.add(channel);
-                hub.accept("backend", channel);
-            }
-        } catch (IOException closed) {
-            // The test is over.
-        }
-    }
-
     public InetSocketAddress port() {
-        return (InetSocketAddress) port.socket().getLocalSocketAddress();
+        return address;
     }
 
     public void bind() {
@@ -122,7 +115,16 @@ public final class TestTunnel implements AutoCloseable {
 
     /** Connections that the load balancer has not closed. */
     public long connections() {
-        return accepted.stream().filter(NioSocketChannel::isOpen).count();
+        return accepted.stream().filter(Channel::isOpen).count();
+    }
+
+    /** The number of event loops that the open connections run on. */
+    long loops() {
+        return accepted.stream()
+                .filter(Channel::isOpen)
+                .map(Channel::eventLoop)
+                .distinct()
+                .count();
     }
 
     /** Connections that take new streams. */
@@ -137,12 +139,12 @@ public final class TestTunnel implements AutoCloseable {
 
     /** Closes the connections, as a failure of the network would. */
     public void cut() {
-        accepted.stream().filter(NioSocketChannel::isRegistered).forEach(NioSocketChannel::close);
+        accepted.stream().filter(Channel::isRegistered).forEach(Channel::close);
     }
 
     @Override
     public void close() throws IOException {
         spokes.forEach(TunnelSpoke::close);
-        port.close();
+        acceptor.close();
     }
 }

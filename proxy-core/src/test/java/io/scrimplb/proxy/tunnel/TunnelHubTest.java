@@ -8,11 +8,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.Dial;
@@ -41,7 +43,8 @@ import org.junit.jupiter.api.Test;
 
 /** What a backend can make a load balancer hold. */
 final class TunnelHubTest {
-    private final TunnelHub hub = new TunnelHub(Duration.ofHours(1));
+    private final EventLoops hubLoops = EventLoops.start(List.of(SocketApi.best()), 2);
+    private final TunnelHub hub = new TunnelHub(hubLoops, Duration.ofHours(1));
     private final TestTunnel tunnel = new TestTunnel(hub);
     private final List<Socket> sockets = new ArrayList<>();
 
@@ -52,6 +55,7 @@ final class TunnelHubTest {
         }
         tunnel.close();
         hub.close();
+        hubLoops.close();
     }
 
     private void connect(int times) throws IOException {
@@ -148,7 +152,7 @@ final class TunnelHubTest {
     }
 
     private void awaitHub() {
-        CompletableFuture.runAsync(() -> {}, hub.thread()).join();
+        hubLoops.loops().forEach(loop -> loop.executor().submit(() -> {}).syncUninterruptibly());
     }
 
     @Test
@@ -160,6 +164,61 @@ final class TunnelHubTest {
         hub.bind("another", TestTunnel.HOST);
 
         await().until(() -> !hub.isOpen(TestTunnel.HOST));
+    }
+
+    @Test
+    void aTunnelUsesEveryEventLoop() {
+        tunnel.bind();
+        tunnel.startBackend();
+
+        await().until(() -> tunnel.ready() == TunnelConnection.SLOTS);
+
+        assertThat(tunnel.loops()).isEqualTo(hubLoops.loops().size());
+    }
+
+    /** The routes change right after the address, and a request on a connection's own loop does not wait in its queue. */
+    @Test
+    void noStreamReachesTheFormerOwnerOfAnAddressWhileItsLoopIsBusy() throws Exception {
+        List<TunnelTarget> asked = new CopyOnWriteArrayList<>();
+        tunnel.bind();
+        tunnel.startBackend(target -> {
+            asked.add(target);
+            return Destination.NONE;
+        });
+        await().until(() -> tunnel.ready() == TunnelConnection.SLOTS);
+        hubLoops.dialer().use(hub);
+        Loop loop = hubLoops.loops().get(0);
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+
+        loop.executor().execute(() -> {
+            hub.bind("another", TestTunnel.HOST);
+            Dial dial = new Dial(new InetSocketAddress(TestTunnel.HOST, 80), Duration.ofMillis(50), null);
+            hubLoops.dialer().connect(loop, dial, new ChannelInboundHandlerAdapter(), failure::complete);
+        });
+
+        assertThat(failure).succeedsWithin(PATIENCE).asString().contains("its tunnel is down");
+        assertThat(asked).isEmpty();
+    }
+
+    @Test
+    void unreadBytesDoNotKeepALargerBufferAlive() {
+        ByteBuf read = Unpooled.buffer().writeBytes(BodyBytes.of(1, 60_000));
+        ByteQueue arrived = new ByteQueue();
+        arrived.share(read, 5_000);
+        arrived.share(read, 10);
+        arrived.share(read, 6_000);
+        ByteQueue unread = new ByteQueue();
+        unread.take(arrived);
+
+        unread.unshare();
+
+        assertThat(read.release()).isTrue();
+        ByteBuf all = Unpooled.buffer();
+        for (ByteBuf next = unread.poll(); next != null; next = unread.poll()) {
+            all.writeBytes(next);
+            next.release();
+        }
+        assertThat(ByteBufUtil.getBytes(all)).isEqualTo(BodyBytes.of(1, 11_010));
     }
 
     @Test

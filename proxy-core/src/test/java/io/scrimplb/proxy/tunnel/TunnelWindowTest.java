@@ -29,7 +29,7 @@ final class TunnelWindowTest {
     @BeforeEach
     void open() {
         channel.freezeTime();
-        stream = new HubConnection(channel, changed -> {}).add(1);
+        stream = new HubConnection(channel, loop, changed -> {}).add(1);
         StreamChannel reader = new StreamChannel(loop, (created, to) -> null);
         channel.eventLoop().register(reader);
         // A closed channel discards its input without consuming it, so the test decides what counts as read.

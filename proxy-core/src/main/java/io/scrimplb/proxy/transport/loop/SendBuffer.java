@@ -26,7 +26,7 @@ public final class SendBuffer {
     private static final int COPIED_BYTES = 16 * 1024;
 
     /** The size of the buffer that {@link #borrowBatch} lends: 64 KiB, and one more HTTP/2 frame with its header. */
-    static final int BATCH_BYTES = 81 * 1024;
+    public static final int BATCH_BYTES = 81 * 1024;
 
     private final boolean direct;
     private @Nullable DirectTls tls;

@@ -27,6 +27,11 @@ public enum SocketApi {
         this.text = text;
     }
 
+    /** Returns the fastest API that is available on this machine. */
+    public static SocketApi best() {
+        return Epoll.isAvailable() ? EPOLL : NIO;
+    }
+
     /** Returns a one-line reason why this API is unavailable on this machine, or null if it is available. */
     public @Nullable String missing() {
         return switch (this) {

@@ -19,12 +19,44 @@ public final class ByteQueue {
     private final ArrayDeque<ByteBuf> buffers = new ArrayDeque<>(2);
     private int size;
 
+    /** This many buffers at the end of the queue may be slices of larger buffers. */
+    private int sharedBuffers;
+
     /** Appends the next {@code length} bytes. Copies the bytes, to avoid holding on to a large source buffer. */
     public void copy(ByteBuf bytes, int length) {
         if (!append(bytes, length)) {
             buffers.add(TightAllocator.INSTANCE.directBuffer(length).writeBytes(bytes, length));
         }
         size += length;
+    }
+
+    /**
+     * Like {@link #copy}, but a large piece keeps sharing the memory of its source. Call {@link #unshare} on the queue
+     * that ends up holding the bytes, unless they are read at once.
+     */
+    public void share(ByteBuf bytes, int length) {
+        if (length < SHORT_BYTES) {
+            copy(bytes, length);
+        } else {
+            buffers.add(bytes.readRetainedSlice(length));
+            size += length;
+        }
+        sharedBuffers = buffers.size();
+    }
+
+    /** Replaces shared buffers with copies, so that {@link #capacity} is the memory that this queue keeps alive. */
+    public void unshare() {
+        ByteQueue shared = new ByteQueue();
+        for (; sharedBuffers > 0 && !buffers.isEmpty(); sharedBuffers--) {
+            size -= buffers.getLast().readableBytes();
+            shared.buffers.addFirst(buffers.removeLast());
+        }
+        sharedBuffers = 0;
+        try {
+            shared.buffers.forEach(piece -> copy(piece, piece.readableBytes()));
+        } finally {
+            shared.release();
+        }
     }
 
     /** Moves all bytes from another queue to this queue. */
@@ -36,6 +68,7 @@ public final class ByteQueue {
                 next.release();
             } else {
                 buffers.add(next);
+                sharedBuffers += others.sharedBuffers > 0 ? 1 : 0;
             }
             others.buffers.remove();
             others.size -= length;

@@ -318,7 +318,6 @@ public final class LoadBalancer implements RunningRole {
     public Map<String, Executor> threads() {
         Map<String, Executor> threads = new HashMap<>();
         ClusterSetup.addNumbered(proxy.threads(), "event loop", threads);
-        threads.put("the tunnels", proxy.tunnels().thread());
         if (!features.isReleased()) {
             threads.putAll(core.cluster().threads());
             threads.put("the control thread", core.control()::execute);

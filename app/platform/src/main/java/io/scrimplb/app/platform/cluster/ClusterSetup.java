@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipException;
@@ -76,14 +77,15 @@ public final class ClusterSetup {
             UnaryOperator<ClusterAddress> choice,
             SeedProvider seeds,
             MembershipEvents events,
-            LateAddresses addresses)
+            LateAddresses addresses,
+            ClusterSockets sockets)
             throws StartException {
         ClusterConfig config = identity.original();
         JGroupsMembership member;
         try {
             MembershipSpec provisional = spec(identity, role, ClusterAddress.provisional(config, role));
             member =
-                    JGroupsMembership.create(provisional, identity.credentials().orElse(null), seeds, events);
+                    JGroupsMembership.create(provisional, identity.credentials().orElse(null), seeds, events, sockets);
         } catch (MembershipException e) {
             throw failure(e);
         }

@@ -5,6 +5,7 @@ import io.scrimplb.app.platform.process.LateAddresses;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
@@ -15,6 +16,7 @@ import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.seed.SeedProvider;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -95,8 +97,19 @@ public final class MovingMembership implements Membership {
             LateAddresses addresses,
             Runnable moved)
             throws StartException {
+        SocketApi api = config.loadBalancer().socketApi();
+        ClusterSockets sockets = api == SocketApi.NIO
+                ? ClusterSockets.nio()
+                : new ClusterSockets(api.ioHandlers(), api::newServer, api::client);
         ClusterSetup.Started first = ClusterSetup.join(
-                identity, Role.LOAD_BALANCER, config.seedSource().resolver(), choice, seeds, events, addresses);
+                identity,
+                Role.LOAD_BALANCER,
+                config.seedSource().resolver(),
+                choice,
+                seeds,
+                events,
+                addresses,
+                sockets);
         Optional<Supplier<Optional<InetAddress>>> search =
                 config.cluster().secured() ? Optional.empty() : ClusterAddress.search(config, Role.LOAD_BALANCER);
         if (search.isEmpty()) {

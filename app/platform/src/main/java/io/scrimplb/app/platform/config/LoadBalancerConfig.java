@@ -9,6 +9,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -149,5 +150,10 @@ public record LoadBalancerConfig(
             return new TimeoutSpec(
                     clientHeader, clientIdle, connect, firstByte, tunnelIdle, drain, TimeoutSpec.EXPECT_CONTINUE);
         }
+    }
+
+    /** Returns the socket API that the proxy uses on this machine. */
+    public SocketApi socketApi() {
+        return transport == Transport.NIO ? SocketApi.NIO : SocketApi.best();
     }
 }

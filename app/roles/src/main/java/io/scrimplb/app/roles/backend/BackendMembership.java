@@ -16,6 +16,7 @@ import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.status.ClusterMetrics;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
@@ -97,7 +98,8 @@ public final class BackendMembership implements Feature, MembershipEvents {
                 UnaryOperator.identity(),
                 seeds(),
                 events,
-                Objects.requireNonNull(addresses));
+                Objects.requireNonNull(addresses),
+                ClusterSockets.nio());
         Membership joined = started.membership();
         bound = started.bound();
         firstAddress = Optional.of(joined.view().self().address().getAddress());

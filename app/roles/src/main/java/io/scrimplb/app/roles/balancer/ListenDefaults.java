@@ -19,7 +19,6 @@ import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.transport.port.ListeningSockets;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
@@ -132,7 +131,7 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
     public static Map<ListenAddress, List<Integer>> openEarly(ScrimpConfig whole) {
         LoadBalancerConfig config = whole.loadBalancer();
         Map<ListenAddress, List<Integer>> sockets = new HashMap<>();
-        if (config.transport() == ProxyOptions.Transport.NIO || SocketApi.EPOLL.missing() != null || !isAlone(whole)) {
+        if (config.socketApi() == SocketApi.NIO || !isAlone(whole)) {
             return sockets;
         }
         for (InetAddress local : new ListenAddresses(config).orElse(wildcard())) {

@@ -32,6 +32,7 @@ import io.scrimplb.app.routing.planner.ExportedUpstream;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.tunnel.OutboundTunnels;
 import io.scrimplb.membership.ClusterProblem;
+import io.scrimplb.membership.ClusterSockets;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
@@ -220,7 +221,8 @@ public final class Parents implements Feature {
                 UnaryOperator.identity(),
                 provider,
                 new Events(),
-                Objects.requireNonNull(lateAddresses));
+                Objects.requireNonNull(lateAddresses),
+                ClusterSockets.nio());
         Membership joined = started.membership();
         membership = joined;
         renewal = CredentialRenewal.ofBackend(identity);
