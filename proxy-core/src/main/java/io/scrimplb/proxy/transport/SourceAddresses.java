@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.transport;
 
+import java.util.stream.Stream;
 import io.netty.util.NetUtil;
 import io.scrimplb.proxy.transport.socket.ConnectFailures.NoSourceAddressException;
 import java.io.IOException;
@@ -123,7 +124,6 @@ final class SourceAddresses {
     /** The address of a default route comes before that of a bridge for containers, and before a virtual IP. */
     private static List<InetAddress> ofThisMachine() {
         List<InetAddress> own = new ArrayList<>();
-        FAR_AWAY.forEach(far -> sourceTowards(far).ifPresent(own::add));
         try {
             for (NetworkInterface device : Collections.list(NetworkInterface.getNetworkInterfaces())) {
                 if (isUp(device)) {
@@ -134,8 +134,18 @@ final class SourceAddresses {
             // The addresses are unknown, which is not the same as having none. Nothing can be bound to this one.
             own.add(NetUtil.createInetAddressFromIpAddressString("fe80::"));
         }
-        own.removeIf(address -> address.isLoopbackAddress() || address.isAnyLocalAddress());
-        return List.copyOf(own);
+        own.removeIf(SourceAddresses::isInternal);
+        if (own.isEmpty()) {
+            // This result is never cached, so it should be cheap.
+            return List.of();
+        }
+        Stream<InetAddress> routed = FAR_AWAY.stream().flatMap(far -> sourceTowards(far).stream());
+        return Stream.concat(routed.filter(source -> !isInternal(source)), own.stream())
+                .toList();
+    }
+
+    private static boolean isInternal(InetAddress address) {
+        return address.isLoopbackAddress() || address.isAnyLocalAddress();
     }
 
     private static boolean isUp(NetworkInterface device) {

@@ -228,6 +228,8 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
         if (direct != null && DirectSocket.canWrite(direct)) {
             DirectSocket.endOutput(direct);
+            // The end of its input now ends the relay. Netty would first shut down a socket that is no longer connected.
+            direct.config().setAllowHalfClosure(false);
         } else {
             peer.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> endPeerOutput());
         }
