@@ -138,6 +138,7 @@ final class SpokeTunnel {
             ChannelInitializer<Channel> handlers = new ChannelInitializer<>() {
                 @Override
                 protected void initChannel(Channel channel) {
+                    loop.share(channel);
                     handshake.accept(channel);
                     channel.pipeline().addLast(Attempt.this);
                 }
