@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.transport;
 
-import java.util.stream.Stream;
 import io.netty.util.NetUtil;
 import io.scrimplb.proxy.transport.socket.ConnectFailures.NoSourceAddressException;
 import java.io.IOException;
@@ -19,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**

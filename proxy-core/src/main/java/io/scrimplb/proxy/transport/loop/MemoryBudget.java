@@ -56,6 +56,7 @@ public final class MemoryBudget {
     private final List<MemoryLedger> ledgers = new CopyOnWriteArrayList<>();
 
     private final PenalizedClients throttled = new PenalizedClients();
+    private final BulkBuffers bulkBuffers;
     private final int loops;
     private @Nullable WindowLender lender;
     private volatile long reservedHeapBytes;
@@ -84,6 +85,7 @@ public final class MemoryBudget {
         this.heapBytes = heapBytes;
         this.bufferBytes = bufferBytes;
         this.socketBytes = socketBytes;
+        this.bulkBuffers = new BulkBuffers(needsSmallSockets() ? 0 : socketBytes);
     }
 
     /**
@@ -157,6 +159,10 @@ public final class MemoryBudget {
     /** Returns whether the total for sockets is so small that near endpoints should get smaller receive buffers. */
     public boolean needsSmallSockets() {
         return socketBytes < AMPLE_SOCKET_BYTES;
+    }
+
+    public BulkBuffers bulkBuffers() {
+        return bulkBuffers;
     }
 
     /** Returns the limit for all connections together. */

@@ -393,11 +393,12 @@ public final class MemoryLedger {
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
-            if (message instanceof ByteBuf bytes
-                    && bytes.readableBytes() >= UPLOAD_READ_BYTES
-                    && ctx.channel().parent() != null
-                    && ctx.channel().attr(HAS_UPLOADED).setIfAbsent(true) == null) {
-                KernelSocket.limitReceiveBuffer(ctx.channel());
+            if (message instanceof ByteBuf bytes && bytes.readableBytes() >= UPLOAD_READ_BYTES) {
+                if (ctx.channel().parent() != null
+                        && ctx.channel().attr(HAS_UPLOADED).setIfAbsent(true) == null) {
+                    KernelSocket.limitReceiveBuffer(ctx.channel());
+                }
+                budget.bulkBuffers().received(ctx.channel(), bytes.readableBytes());
             }
             ctx.fireChannelRead(message);
             enforce();

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RelayBufferAllocator implements RecvByteBufAllocator {
     /**
-     * The buffer size for the ordinary read that follows splice(2). It can be small because the splice has already
-     * moved the available data, and the read is needed only to detect the end of input.
+     * The buffer size for the ordinary read that follows splice(2). It can be small because the splice has found no
+     * data, and the read is needed only to detect the end of input.
      */
     private static final int REST_BYTES = 512;
 
@@ -93,8 +93,7 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
 
         @Override
         public boolean continueReading(UncheckedBooleanSupplier maybeMoreDataSupplier) {
-            SplicedDirection direction = spliced;
-            return (direction == null || !direction.turnIsOver()) && delegate.continueReading(maybeMoreDataSupplier);
+            return delegate.continueReading(maybeMoreDataSupplier);
         }
     }
 }

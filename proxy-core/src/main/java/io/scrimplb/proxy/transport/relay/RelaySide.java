@@ -126,7 +126,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
             return;
         }
         int length = bytes.readableBytes();
-        moved(length);
+        relay.moved(this, length);
         bulkBytes = length >= BULK_READ_BYTES ? bulkBytes + length : 0;
         if (direct != null && bytes.hasMemoryAddress() && DirectSocket.canWrite(direct)) {
             DirectSocket.write(direct, bytes);
@@ -174,9 +174,10 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Counts bytes forwarded from this side. */
-    void moved(int bytes) {
+    /** Counts bytes that the kernel has forwarded from this side. */
+    void spliced(int bytes) {
         relay.moved(this, bytes);
+        loop.memory().budget().bulkBuffers().received(self, bytes);
     }
 
     /** Records that the other side has accepted some pending data. */
@@ -228,7 +229,8 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
         if (direct != null && DirectSocket.canWrite(direct)) {
             DirectSocket.endOutput(direct);
-            // The end of its input now ends the relay. Netty would first shut down a socket that is no longer connected.
+            // The end of its input now ends the relay. Netty would first shut down a socket that is no longer
+            // connected.
             direct.config().setAllowHalfClosure(false);
         } else {
             peer.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> endPeerOutput());

@@ -31,6 +31,9 @@ final class SplicedDirection {
     /** Bytes that one call may move before other channels of the loop get their turn. */
     private static final int TURN_BYTES = 1 << 20;
 
+    /** A pipe has 16 slots, each of which holds a page or more of bulk data. */
+    private static final int FULL_PIPE_BYTES = 16 * 4096;
+
     /** Smaller amounts are cheaper to copy than to splice. */
     private static final int SMALL_TURN_BYTES = 8 * 1024;
 
@@ -50,7 +53,6 @@ final class SplicedDirection {
     private int smallTurns;
     private int quietSweeps;
     private boolean waiting;
-    private boolean turnIsOver;
     private boolean stopped;
 
     private SplicedDirection(
@@ -68,25 +70,17 @@ final class SplicedDirection {
         return pipe == null ? null : new SplicedDirection(source, target, pipe, owner);
     }
 
-    /**
-     * Returns whether the last {@code move} reached its byte limit. If so, reading should stop for now to give other
-     * channels a turn.
-     */
-    boolean turnIsOver() {
-        return turnIsOver;
-    }
-
     /** Whether data has left the source but not reached the target. */
     boolean waiting() {
         return waiting;
     }
 
     /**
-     * Splices the available data from the source socket to the target. Follow this with an ordinary read, because
-     * splicing does not detect EOF.
+     * Splices the available data from the source socket to the target. If there was none, follow this with an
+     * ordinary read, because splicing does not detect EOF.
      *
      * @throws UncheckedIOException if the source has failed
-     * @throws RuntimeException {@link #NOTHING_READ} if the target is full and the ordinary read must be skipped
+     * @throws RuntimeException {@link #NOTHING_READ} if data was moved, so that the ordinary read must be skipped
      */
     void move() {
         if (waiting) {
@@ -95,23 +89,26 @@ final class SplicedDirection {
             return;
         }
         int moved = 0;
-        while (moved < TURN_BYTES) {
-            int filled = fill();
+        // The poll reports what is left, so a pipe that did not fill up is no reason for another call.
+        for (int filled = FULL_PIPE_BYTES; filled >= FULL_PIPE_BYTES && moved < TURN_BYTES; ) {
+            filled = fill();
             if (filled == 0) {
                 break;
             }
             moved += filled;
-            owner.moved(filled);
+            owner.spliced(filled);
             if (!DirectSocket.canWrite(target) || !pipe.offerTo(target.fd())) {
                 await();
                 throw NOTHING_READ;
             }
         }
-        turnIsOver = moved >= TURN_BYTES;
         quietSweeps = 0;
         smallTurns = moved < SMALL_TURN_BYTES ? smallTurns + 1 : 0;
         if (smallTurns == SMALL_TURNS) {
             owner.stopSplicing();
+        }
+        if (moved > 0) {
+            throw NOTHING_READ;
         }
     }
 

@@ -49,13 +49,19 @@ public final class KernelSocket {
     /** The receive buffer for a near endpoint if socket memory is tight. It carries over 1 Gbit/s within one machine. */
     private static final int SMALL_RECEIVE_BUFFER_BYTES = 48 * 1024;
 
-    private static final AttributeKey<Boolean> HAS_SMALL_BUFFER = AttributeKey.valueOf(KernelSocket.class, "small");
+    /** The receive buffer for bulk data from a near peer. The system's net.core.rmem_max may allow only less. */
+    public static final int LARGE_RECEIVE_BUFFER_BYTES = 1024 * 1024;
+
+    /** Present if a socket has the small or the large receive buffer. */
+    private static final AttributeKey<Integer> UNUSUAL_BUFFER_BYTES =
+            AttributeKey.valueOf(KernelSocket.class, "buffer");
 
     /** A peer is near if the round trip is shorter than this. */
     private static final long NEAR_MICROS = 1_000;
 
     private static final int SOL_TCP = 6;
     private static final int TCP_MAXSEG = 2;
+    private static final int TCP_WINDOW_CLAMP = 10;
     private static final int TCP_INFO = 11;
     private static final int TCP_NOTSENT_LOWAT = 25;
 
@@ -100,30 +106,49 @@ public final class KernelSocket {
      * to the kernel, which adapts it to the line. With NIO, only loopback is known to be near.
      */
     public static void limitReceiveBuffer(Channel channel) {
-        if (!(channel instanceof SocketChannel socket) || channel.hasAttr(HAS_SMALL_BUFFER) || !isNear(socket)) {
-            return;
+        fixReceiveBuffer(channel, RECEIVE_BUFFER_BYTES);
+    }
+
+    /** Like {@link #limitReceiveBuffer}, with {@link #LARGE_RECEIVE_BUFFER_BYTES}. Returns whether it was applied. */
+    public static boolean enlargeReceiveBuffer(Channel channel) {
+        if (!fixReceiveBuffer(channel, LARGE_RECEIVE_BUFFER_BYTES)) {
+            return false;
+        }
+        // Older kernels would keep the window of the first buffer.
+        set(channel, TCP_WINDOW_CLAMP, LARGE_RECEIVE_BUFFER_BYTES);
+        channel.attr(UNUSUAL_BUFFER_BYTES).set(LARGE_RECEIVE_BUFFER_BYTES);
+        return true;
+    }
+
+    private static boolean fixReceiveBuffer(Channel channel, int wantedBytes) {
+        if (!(channel instanceof SocketChannel socket) || channel.hasAttr(UNUSUAL_BUFFER_BYTES) || !isNear(socket)) {
+            return false;
         }
         try {
             // Never shrink the buffer, because the peer may use the window that it was offered. Linux doubles the
             // value.
-            int bytes = Math.max(RECEIVE_BUFFER_BYTES, socket.config().getReceiveBufferSize());
+            int bytes = Math.max(wantedBytes, socket.config().getReceiveBufferSize());
             socket.config().setReceiveBufferSize(bytes / 2);
+            return true;
         } catch (ChannelException e) {
             log.debug("could not set the size of a receive buffer: {}", e.getMessage());
+            return false;
         }
     }
 
     /** Applies {@link #SMALL_RECEIVE_BUFFER_BYTES} to a socket that has not connected, and so has offered no window yet. */
     public static void useSmallReceiveBuffer(Channel channel) {
         channel.config().setOption(ChannelOption.SO_RCVBUF, SMALL_RECEIVE_BUFFER_BYTES / 2);
-        channel.attr(HAS_SMALL_BUFFER).set(true);
+        channel.attr(UNUSUAL_BUFFER_BYTES).set(SMALL_RECEIVE_BUFFER_BYTES);
         // A few segments must fit into the buffer.
         limitSegments(channel);
     }
 
     /** Returns the size of a socket's receive buffer without a system call. A distant peer's buffer can be larger. */
     public static int receiveBufferBytes(Channel channel) {
-        return channel.hasAttr(HAS_SMALL_BUFFER) ? SMALL_RECEIVE_BUFFER_BYTES : RECEIVE_BUFFER_BYTES;
+        return channel.hasAttr(UNUSUAL_BUFFER_BYTES)
+                ? channel.attr(UNUSUAL_BUFFER_BYTES).get()
+                : RECEIVE_BUFFER_BYTES;
     }
 
     /** Returns whether the peer of a connected socket is less than {@link #NEAR_MICROS} away. */
