@@ -137,7 +137,7 @@ final class FileRequest {
             return () -> list(listing.directory(), root, resolver);
         }
         Resolver.StaticFile found = (Resolver.StaticFile) answer;
-        FileResponses responses = new FileResponses(root, request, mayBeMultipart);
+        FileResponses responses = new FileResponses(root, site.pageCache(), request, mayBeMultipart);
         Response response = responses.negotiate(found, resolver);
         // A fallback page is not cached, because it depends on the Accept header and answers any number of paths.
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
@@ -206,7 +206,8 @@ final class FileRequest {
         submit((root, resolver) -> {
             Resolver.Answer answer = resolver.internal(path.get());
             if (answer instanceof Resolver.StaticFile found) {
-                return new Sending(new FileResponses(root, request, mayBeMultipart).withHeaders(found.file(), kept));
+                return new Sending(new FileResponses(root, site.pageCache(), request, mayBeMultipart)
+                        .withHeaders(found.file(), kept));
             }
             int status = ((Resolver.Refusal) answer).status().code();
             logRefusal(

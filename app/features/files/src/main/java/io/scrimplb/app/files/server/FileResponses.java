@@ -34,13 +34,15 @@ final class FileResponses {
     private static final String CONTENT_TYPE = "Content-Type";
 
     private final DocumentRoot root;
+    private final PageCache pageCache;
     private final RequestInfo request;
     private final boolean mayBeMultipart;
     private final List<HttpHeader> headers = new ArrayList<>();
 
     /** @param mayBeMultipart false to answer a request for several ranges with the whole file */
-    FileResponses(DocumentRoot root, RequestInfo request, boolean mayBeMultipart) {
+    FileResponses(DocumentRoot root, PageCache pageCache, RequestInfo request, boolean mayBeMultipart) {
         this.root = root;
+        this.pageCache = pageCache;
         this.request = request;
         this.mayBeMultipart = mayBeMultipart;
     }
@@ -162,7 +164,7 @@ final class FileResponses {
     private Response content(int status, String type, Entry entry, FileChannel file, List<FileBody.Part> parts)
             throws IOException {
         addIfAbsent(CONTENT_TYPE, type);
-        FileBody body = new FileBody(file, parts, () -> PageCache.covers(entry.real()));
+        FileBody body = new FileBody(file, parts, () -> pageCache.covers(entry.real()));
         EncodedHead head = Response.head(status, headers, body.remainingBytes());
         if (request.method().equals("HEAD")) {
             return Response.withoutBody(head);

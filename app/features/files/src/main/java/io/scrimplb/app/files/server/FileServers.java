@@ -60,7 +60,15 @@ public final class FileServers implements DirectoryServers {
         RefusalLog refusals =
                 new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
         Site site = new Site(
-                directory, disk, temporary, new ApplicationProblem(application, held), php, limits, repeats, refusals);
+                directory,
+                disk,
+                temporary,
+                new ApplicationProblem(application, held),
+                php,
+                limits,
+                repeats,
+                new PageCache(),
+                refusals);
         return new FileServer(site, new ApplicationProblem(application, held));
     }
 }

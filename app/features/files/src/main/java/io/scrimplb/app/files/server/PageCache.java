@@ -7,8 +7,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
-/** Loads files into Linux's page cache, from which an event loop can send them without waiting. All methods block. */
+/**
+ * Loads a site's files into Linux's page cache, from which an event loop can send them without waiting. Thread-safe; all
+ * methods block.
+ */
 final class PageCache {
     /** File systems that deliver a cached page without asking a server or a process, unlike NFS and FUSE. */
     private static final Set<String> LOCAL_TYPES =
@@ -21,12 +25,27 @@ final class PageCache {
     /** No further step begins after this time, so that a slow disk is shared with other requests. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private PageCache() {}
+    /** Finding a file system's type means reading all mounts, of which a container host has hundreds. */
+    private static final long TYPE_LIFETIME_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private record Device(Object number, boolean isCovered, long checkedNanos) {}
+
+    private volatile @Nullable Device lastDevice;
 
     /** Returns whether {@link #load} is of use for a file. */
-    static boolean covers(Path file) {
+    boolean covers(Path file) {
         try {
-            return LOCAL_TYPES.contains(Files.getFileStore(file).type()) && Files.isWritable(NOWHERE);
+            Object number = Files.getAttribute(file, "unix:dev");
+            long now = System.nanoTime();
+            Device device = lastDevice;
+            if (device == null
+                    || !device.number().equals(number)
+                    || now - device.checkedNanos() > TYPE_LIFETIME_NANOS) {
+                boolean isLocal = LOCAL_TYPES.contains(Files.getFileStore(file).type());
+                device = new Device(number, isLocal && Files.isWritable(NOWHERE), now);
+                lastDevice = device;
+            }
+            return device.isCovered();
         } catch (IOException unknown) {
             return false;
         }

@@ -16,4 +16,5 @@ record Site(
         Optional<PhpServer> php,
         ResponseLimits limits,
         RepeatedRequests repeats,
+        PageCache pageCache,
         RefusalLog refusals) {}

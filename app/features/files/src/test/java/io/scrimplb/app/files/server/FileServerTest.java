@@ -367,6 +367,19 @@ final class FileServerTest {
         }
     }
 
+    @Test
+    void onlyAnOrdinaryLocalFileSystemIsSentFromThePageCache() {
+        Path memory = Path.of("/dev/shm");
+        if (!Files.isDirectory(memory)) {
+            Prerequisite.missing("this test needs Linux");
+        }
+        PageCache cache = new PageCache();
+
+        assertThat(cache.covers(memory)).isTrue();
+        assertThat(cache.covers(Path.of("/proc/version"))).isFalse();
+        assertThat(cache.covers(memory)).isTrue();
+    }
+
     private static Stream<String> links(String page) {
         return Pattern.compile("href=\"(.*?)\"").matcher(page).results().map(link -> link.group(1));
     }

@@ -159,6 +159,7 @@ final class StoredFileTest {
                 Optional.empty(),
                 new ResponseLimits(),
                 new RepeatedRequests(),
+                new PageCache(),
                 new RefusalLog(InstantSource.system(), line -> {}));
     }
 
