@@ -27,7 +27,7 @@ final class FileBody implements Body {
     private static final int MIN_LOAD_BYTES = 512 * 1024;
 
     /** At this size, the trip to the disk thread costs a few percent of sending. */
-    private static final int MAX_LOAD_BYTES = 16 << 20;
+    private static final int MAX_LOAD_BYTES = 64 << 20;
 
     private final FileChannel file;
     private final BooleanSupplier isCacheable;

@@ -20,7 +20,10 @@ final class PageCache {
 
     private static final Path NOWHERE = Path.of("/dev/null");
 
-    private static final int STEP_BYTES = 1 << 20;
+    /** Each step loads as much as all before it, within these bounds. */
+    private static final int MIN_STEP_BYTES = 1 << 20;
+
+    private static final int MAX_STEP_BYTES = 8 << 20;
 
     /** No further step begins after this time, so that a slow disk is shared with other requests. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -62,7 +65,8 @@ final class PageCache {
             int loaded = 0;
             int step;
             do {
-                step = (int) file.transferTo(position + loaded, Math.min(STEP_BYTES, length - loaded), nowhere);
+                int wanted = Math.max(MIN_STEP_BYTES, Math.min(loaded, MAX_STEP_BYTES));
+                step = (int) file.transferTo(position + loaded, Math.min(wanted, length - loaded), nowhere);
                 loaded += step;
             } while (step > 0 && loaded < length && System.nanoTime() - start < TURN_NANOS);
             return loaded;
