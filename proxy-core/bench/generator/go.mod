@@ -1,0 +1,3 @@
+module scrimplb.io/bench/generator
+
+go 1.26
