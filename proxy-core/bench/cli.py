@@ -1,6 +1,7 @@
 """The command line."""
 
 import argparse
+import fnmatch
 import hashlib
 import inspect
 import shutil
@@ -13,26 +14,39 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from figures import results
-from figures.report import report
-from harness import machine, tools
+from figures import results, rows
+from harness import feature_scenarios, machine, operations, tools
 from harness.failure import Failure
 from harness.paths import JAR, ROOT
 from harness.peers import MACHINE_MEMORY_LIMIT, OTHERS, Native, Peer, Scrimp
 from harness.scenarios import BY_NAME, HEADLINE, Scenario
-from parts import auth, cpu, endurance, growth, idle, line, memory, quiet, rate, startup, syscalls, tunnel, warmup
+from parts import (
+    auth,
+    control,
+    cpu,
+    endurance,
+    features,
+    growth,
+    idle,
+    line,
+    memory,
+    quiet,
+    rate,
+    startup,
+    syscalls,
+    warmup,
+)
 
 # The command `all` ends a part that takes longer than this.
-_PART_SECONDS = 900
-_NATIVE_PARTS = ("quiet", "cpu", "rate", "warmup", "memory", "startup")
+_PART_SECONDS = 2700
+_NATIVE_PARTS = ("quiet", "cpu", "rate", "warmup", "memory", "startup", *results.ROW_PARTS)
 
 # Commands that print one table for all jars. A function with the parameter `others` also gets the other proxies,
 # and one with the parameter `native` gets the native executable.
 _TABLES = {
     "line": ("uploads and tunnels on an emulated long line; needs root", line.table),
-    "tunnel": ("what a tunnel carries, compared to a direct way with TLS", tunnel.table),
     "idle": ("CPU time and traffic of idle processes; needs root", idle.table),
-    "startup": ("CPU time of the installation, of a start and of commands", startup.table),
+    "startup": ("CPU time of the installation and of a start", startup.table),
     "growth": ("what one change costs, with 100 and with 1,000 applications; needs root", growth.table),
     "members": ("what clients see when a backend of 100 members dies; needs root", idle.members_table),
 }
@@ -88,6 +102,17 @@ def _parser() -> argparse.ArgumentParser:
         help=f"measure a scenario for up to {cpu.FURTHER_SECONDS} s longer while a jar's ratio is above RATIO;"
         " for tests",
     )
+
+    by_rows = (_add_part, _add_native, _add_jvm, _add_rows)
+    each = add("features", "CPU time of each feature, beside the cheapest peer", _features, *by_rows)
+    each.add_argument("--warmup", type=int, default=30, help="seconds of load after the start (default %(default)s)")
+    each.add_argument("--training", type=int, help="seconds of unmeasured load before each scenario (default 10)")
+    each.add_argument("--windows", type=_positive, default=3, help="for each scenario (default %(default)s)")
+    each.add_argument("--seconds", type=_positive, default=2, help="length of a window (default %(default)s)")
+
+    operating = add("control", "CPU time of the start, changes and commands; needs root", _control, *by_rows)
+    operating.add_argument("--rounds", type=_positive, default=3, help="for each row (default %(default)s)")
+    operating.add_argument("--warmup", type=int, default=5, help="idle seconds after the start (default %(default)s)")
 
     calm = add("quiet", "CPU time and memory of a quiet site, from its start", _quiet, _add_part, _add_native, _add_jvm)
     calm.add_argument("--windows", type=_positive, default=6, help="(default %(default)s)")
@@ -156,9 +181,12 @@ def _add_jvm(parser: argparse.ArgumentParser) -> None:
 
 def _add_scenarios(parser: argparse.ArgumentParser) -> None:
     headline = ",".join(scenario.name for scenario in HEADLINE)
-    parser.add_argument(
-        "--scenarios", default=headline, help=f"of {', '.join(BY_NAME)} (default: the first {len(HEADLINE)})"
-    )
+    parser.add_argument("--scenarios", default=headline, help="names or patterns (default %(default)s)")
+
+
+def _add_rows(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--scenarios", default="*", help="names, or patterns such as 'file-*'; other rows are kept")
+    parser.add_argument("--list", action="store_true", help="print the names of the rows instead")
 
 
 def _add_programs(parser: argparse.ArgumentParser) -> None:
@@ -232,8 +260,19 @@ def _jars(options: argparse.Namespace) -> list[tuple[str, Path]]:
     return jars
 
 
-def _scenarios(options: argparse.Namespace) -> list[Scenario]:
-    return [BY_NAME[name] for name in _choose("--scenarios", options.scenarios, list(BY_NAME))]
+def _matching(patterns: str, known: list[str]) -> list[str]:
+    """Returns the names that --scenarios selects, in the order of its patterns."""
+    names = []
+    for pattern in filter(None, patterns.split(",")):
+        found = fnmatch.filter(known, pattern)
+        if not found:
+            raise Failure(f"--scenarios: {pattern} matches none of {', '.join(known)}")
+        names += found
+    return list(dict.fromkeys(names))
+
+
+def _scenarios(options: argparse.Namespace, known: dict[str, Scenario]) -> list[Scenario]:
+    return [known[name] for name in _matching(options.scenarios, list(known))]
 
 
 def _say(line: str) -> None:
@@ -258,14 +297,19 @@ def _all(options: argparse.Namespace) -> None:
                 part.terminate()
         if part.returncode:
             failed.append(name)
-    _say(f"\n# All figures in {options.out}\n\n{report(results.read(options.out))}")
+    _say(f"\n# All figures in {options.out}\n\n{results.describe(results.read(options.out))}")
     if failed:
         raise Failure(f"some parts failed; repeat them with --parts {','.join(failed)}")
 
 
 @contextmanager
-def _recording(options: argparse.Namespace, others: list[Peer]) -> Iterator[dict]:
-    """Yields this command's entry of the results file, and saves and prints it however the measurement ends."""
+def _recording(
+    options: argparse.Namespace, others: list[Peer], groups: dict[str, list[str]] | None = None
+) -> Iterator[dict]:
+    """Yields this command's entry of the results file, and saves and prints it however the measurement ends.
+
+    :param groups: the names of all rows below each heading, if the part adds to the rows of earlier runs
+    """
     commands = {"Java": [tools.java(options.java), "-version"]} | {peer.name: peer.version() for peer in others}
     part = {
         "date": time.strftime("%Y-%m-%d"),
@@ -277,6 +321,9 @@ def _recording(options: argparse.Namespace, others: list[Peer]) -> Iterator[dict
     }
     if options.native:
         part["versions"][Native.name] = _digest(options.native)
+    if groups:
+        earlier = results.earlier_rows(options.out, options.part, list(part["jars"]))
+        part.update(groups=groups, rows=earlier["rows"], versions=earlier["versions"] | part["versions"])
     results.save(options.out, options.part, part)
     began = time.monotonic()
     try:
@@ -288,13 +335,66 @@ def _recording(options: argparse.Namespace, others: list[Peer]) -> Iterator[dict
     finally:
         part.update(seconds=round(time.monotonic() - began), machine=machine.facts())
         results.save(options.out, options.part, part)
-        _say(f"\n{report({options.part: part})}\n")
+        _say(f"\n{results.describe({options.part: part})}\n")
+
+
+@contextmanager
+def _recording_rows(
+    options: argparse.Namespace, others: list[Peer], groups: dict[str, list[str]]
+) -> Iterator[Callable[[str, rows.Row], None]]:
+    """Yields a function that saves and prints a row. Fails at the end if any of these rows has a problem."""
+    failed = []
+    with _recording(options, others, groups) as part:
+
+        def record(name: str, row: rows.Row) -> None:
+            part["rows"][name] = row | {"jar": list(part["jars"].values())[-1]}
+            results.save(options.out, options.part, part)
+            _say(rows.line(name, row, list(part["jars"])))
+            if row["problems"]:
+                failed.append(name)
+
+        yield record
+    if failed:
+        raise Failure(f"some rows failed; repeat them with --scenarios {','.join(failed)}")
+
+
+def _list(groups: dict[str, list[str]]) -> None:
+    for heading, names in groups.items():
+        _say(f"{heading}: {' '.join(names)}")
+
+
+def _features(options: argparse.Namespace) -> None:
+    groups = {heading: [scenario.name for scenario in group] for heading, group in feature_scenarios.GROUPS.items()}
+    if options.list:
+        return _list(groups)
+    scenarios = _scenarios(options, feature_scenarios.BY_NAME)
+    others = [peer for peer in _others(options) if any(peer.name in scenario.peers for scenario in scenarios)]
+    plan = features.Plan(
+        peers=[*others, *_ours(options), *_native(options)],
+        scenarios=scenarios,
+        warmup_seconds=options.warmup,
+        training_seconds=options.training,
+        windows=options.windows,
+        seconds=options.seconds,
+    )
+    with _recording_rows(options, others, groups) as record:
+        features.measure(plan, record, _say)
+
+
+def _control(options: argparse.Namespace) -> None:
+    if options.list:
+        return _list(control.GROUPS)
+    names = _matching(options.scenarios, [name for group in control.GROUPS.values() for name in group])
+    others = [peer for peer in _others(options) if peer.name in operations.PEERS]
+    contestants = [*others, *_ours(options), *_native(options)]
+    with _recording_rows(options, others, control.GROUPS) as record:
+        control.measure(contestants, names, options.rounds, options.warmup, record, _say)
 
 
 def _cpu(options: argparse.Namespace) -> None:
     plan = cpu.Plan(
         peers=_contestants(options),
-        scenarios=_scenarios(options),
+        scenarios=_scenarios(options, BY_NAME),
         warmup_seconds=options.warmup,
         training_seconds=options.training,
         windows=options.windows,
@@ -343,14 +443,11 @@ def _endurance(options: argparse.Namespace) -> None:
 
 
 def _report(options: argparse.Namespace) -> None:
-    _say(report(results.read(options.file)))
+    _say(results.describe(results.read(options.file)))
 
 
 def _readme(options: argparse.Namespace) -> None:
-    missing = results.write_readme(results.read(options.file), ROOT)
-    _say("Wrote README.md, its chart and the page of measurements.")
-    if missing:
-        _say(f"Left out as missing or failed: {', '.join(missing)}.")
+    _say("\n".join(results.write_readme(results.read(options.file), ROOT)))
 
 
 def _auth(options: argparse.Namespace) -> None:
@@ -359,4 +456,4 @@ def _auth(options: argparse.Namespace) -> None:
 
 
 def _syscalls(options: argparse.Namespace) -> None:
-    syscalls.count([*_others(options), *_ours(options)], _scenarios(options), _say)
+    syscalls.count([*_others(options), *_ours(options)], _scenarios(options, BY_NAME | feature_scenarios.BY_NAME), _say)

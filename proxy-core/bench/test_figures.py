@@ -2,11 +2,11 @@
 
 import itertools
 import os
+import re
 import tempfile
 import threading
 import time
 import unittest
-import zlib
 from contextlib import redirect_stderr, redirect_stdout
 from dataclasses import replace
 from io import StringIO
@@ -19,8 +19,8 @@ from figures import chart, results, summary
 from figures.report import cpu_cell, cpu_tables
 from harness import tools
 from harness.failure import Failure, Missing
+from harness.generator import Outcome
 from harness.load import Load, good_responses, visit_latencies
-from harness.origin import PAGE
 from harness.paths import ROOT
 from harness.peers import OTHERS, Scrimp
 from harness.process import Process
@@ -31,8 +31,8 @@ from parts.cpu import FURTHER_SECONDS, Plan, take_windows
 from parts.warmup import p99
 
 
-def window(busy: float = 0.5, errors: dict[str, int] | None = None, **micros: float) -> dict:
-    return {"unit": "nginx", "us": micros, "errors": errors or {}, "busy": busy}
+def window(busy: float = 0.5, problems: dict[str, str] | None = None, **micros: float) -> dict:
+    return {"unit": "nginx", "us": micros, "problems": problems or {}, "busy": busy}
 
 
 def figures(only: dict) -> dict:
@@ -62,11 +62,11 @@ def measured(only: dict, *jars: str) -> dict:
     return {"cpu": part | {"figures": figures(only)}, "quiet": part | {"quiet": quiet}, "rate": part | {"rate": rate}}
 
 
-def h2load_output(succeeded: int, status_2xx: int, data: int = 0) -> str:
+def h2load_output(succeeded: int, status_2xx: int) -> str:
     return (
         f"requests: 103 total, 103 started, 103 done, {succeeded} succeeded, 3 failed, 2 errored, 0 timeout\n"
         f"status codes: {status_2xx} 2xx, 0 3xx, 0 4xx, 0 5xx\n"
-        f"traffic: 1.50KB (1500) total, 1KB (1000) headers (space savings 0.00%), 1KB ({data}) data\n"
+        "traffic: 1.50KB (1500) total, 1KB (1000) headers (space savings 0.00%), 1KB (500) data\n"
         "time for connect:    40.00ms     40.00ms     40.00ms         0us   100.00%\n"
     )
 
@@ -92,11 +92,6 @@ class Responses(unittest.TestCase):
     def test_count_only_if_complete_and_2xx(self):
         self.assertEqual(good_responses(h2load_output(100, 102)), 100)
         self.assertEqual(good_responses(h2load_output(100, 90)), 90)
-
-    def test_do_not_count_if_they_were_not_compressed(self):
-        packed = len(zlib.compress(PAGE, 4))
-        self.assertEqual(good_responses(h2load_output(100, 100, 100 * packed), True), 100)
-        self.assertLess(good_responses(h2load_output(100, 100, 90 * packed + 10 * len(PAGE)), True), 95)
 
     def test_output_without_figures_is_a_failure(self):
         self.assertRaises(Failure, good_responses, "unknown option")
@@ -133,8 +128,8 @@ class Ratios(unittest.TestCase):
         self.assertEqual(cpu_cell([window(busy=0.9, nginx=10, scrimp=9)], "scrimp"), "0.90 †")
 
     def test_are_withheld_if_requests_failed(self):
-        text = cpu_tables(figures(window(errors={"scrimp": 3}, nginx=10, scrimp=9)))
-        self.assertIn("| 3 failed requests |", text)
+        text = cpu_tables(figures(window(problems={"scrimp": "3 requests failed"}, nginx=10, scrimp=9)))
+        self.assertIn("| 3 requests failed |", text)
 
 
 class Windows(unittest.TestCase):
@@ -142,9 +137,9 @@ class Windows(unittest.TestCase):
         [*OTHERS.values(), Scrimp("scrimp", Path("a.jar"), "java")], [], 0, 0, windows=3, seconds=1, until_ratio=2
     )
 
-    def taken(self, costs: list[int], clock=lambda: 0, errors=None) -> list[int]:
+    def taken(self, costs: list[int], clock=lambda: 0, problems=None) -> list[int]:
         windows = take_windows(
-            self.plan, lambda turn: window(errors=errors, nginx=10, caddy=50, scrimp=costs[turn]), clock
+            self.plan, lambda turn: window(problems=problems, nginx=10, caddy=50, scrimp=costs[turn]), clock
         )
         return [taken["us"]["scrimp"] for taken in windows]
 
@@ -160,12 +155,13 @@ class Windows(unittest.TestCase):
         )
 
     def test_are_not_replaced_if_requests_failed(self):
-        self.assertEqual(self.taken([50, 40, 30, 19], errors={"scrimp": 1}), [50, 40, 30])
+        self.assertEqual(self.taken([50, 40, 30, 19], problems={"scrimp": "1 failed"}), [50, 40, 30])
 
     def test_are_not_taken_if_requests_failed_before_them(self):
         stage, jar = mock.Mock(load=Load(0, Path())), mock.Mock(peer=self.plan.peers[-1])
         plan = replace(self.plan, training_seconds=1)
-        for failed in ([[0, 3]], [[0, 0], [3]]):
+        good, bad = Outcome(), Outcome("3 requests failed")
+        for failed in ([[good, bad]], [[good, good], [bad]]):
             with mock.patch("harness.exchange.check"), mock.patch.object(Load, "send", side_effect=failed):
                 self.assertRaisesRegex(
                     Failure, "3 requests failed", cpu._measure_scenario, plan, stage, [jar], BY_NAME["h2"]
@@ -212,7 +208,7 @@ class Report(unittest.TestCase):
         parts = results.read(file)
         self.assertEqual((parts["idle"], parts["cpu"]["failure"]), ({"table": "kept"}, "caddy ended"))
         self.assertIn("small", parts["cpu"]["figures"]["scenarios"])
-        self.assertRaisesRegex(Failure, "complete measurement", results.write_readme, parts, self.root)
+        self.assertRaisesRegex(Failure, "complete measurement", results.write_readme, {"cpu": parts["cpu"]}, self.root)
 
     def test_the_readme_shows_only_the_last_jar_even_where_it_loses(self):
         files = [
@@ -221,11 +217,13 @@ class Report(unittest.TestCase):
         ]
         for file in files:
             file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_text((ROOT / file.relative_to(self.root)).read_text())
+            # Without the published figures, which may contain any number.
+            text = (ROOT / file.relative_to(self.root)).read_text()
+            file.write_text(re.sub(r"(?s)(figures\. -->).*(<!-- End)", r"\1\2", text))
         parts = measured(window(nginx=10, before=777, after=20, native=15), "before", "after")
         idle = "| | jar | % |\n|---|---|---|\n| alone | before | 77.7 |\n| alone | after | 0.3 |"
         parts["idle"] = entry("before", "after") | {"table": idle}
-        self.assertIn("line", results.write_readme(parts, self.root))
+        results.write_readme(parts, self.root)
         readme, page, picture = (file.read_text() for file in files)
         for expected in (
             "| Scrimp LB | Native | nginx |",
@@ -236,7 +234,7 @@ class Report(unittest.TestCase):
             self.assertIn(expected, readme)
         for expected in ("| nginx | Scrimp LB | Native |", "| 2.00 | 1.50 |", "| alone | 0.3 |", "digest of after"):
             self.assertIn(expected, page)
-        self.assertNotRegex(readme + page + picture, r"77\.?7")
+        self.assertNotRegex(readme + page + picture, r"77\.?7|after / before")
         results.write_readme(parts, self.root)
         self.assertEqual([file.read_text() for file in files], [readme, page, picture])
 

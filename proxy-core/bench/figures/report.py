@@ -1,16 +1,21 @@
 """The tables, as Markdown."""
 
 import statistics
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from harness.scenarios import BY_NAME
+from harness.window import Window
 
 _TITLES = {"haproxy": "HAProxy", "caddy": "Caddy", "traefik": "Traefik", "scrimp": "Scrimp LB", "native": "Native"}
 # On a full CPU the scheduler hands out equal shares, which hides the differences.
 _SATURATED = 0.85
 # A proxy that uses less of its CPU than this has not reached its highest rate.
 _FULLY_USED = 0.9
+# The last jar may cost this multiple of the first before the report says so.
+_TOLERATED = 1.1
+WORSE = "WORSE"
 _FOOTNOTES = {
+    "‡": "The JVM was still compiling, so this figure may be too high.",
     "†": f"The shared CPU was more than {100 * _SATURATED:.0f} % busy, so this figure may be too low.",
     "≥": "The proxy did not use its whole CPU, so its highest rate may be higher.",
 }
@@ -31,33 +36,52 @@ def spread(values: list[float], digits: int = 2, average: Callable = statistics.
     return f"{middle} [{min(values):.{digits}f}–{max(values):.{digits}f}]" if values[1:] else middle
 
 
-def ratios(windows: list[dict], peer: str) -> list[float]:
+def ratios(windows: Sequence[Window], peer: str) -> list[float]:
     """Returns the peer's CPU time in each of its windows, as a multiple of the unit's time in the same window."""
     return [window["us"][peer] / window["us"][window["unit"]] for window in windows if peer in window["us"]]
 
 
-def ratio(windows: list[dict], peer: str) -> float:
+def ratio(windows: Sequence[Window], peer: str) -> float:
     """Returns the mean ratio. A median would hide the windows in which a JVM compiles or collects garbage."""
     return statistics.mean(ratios(windows, peer))
 
 
-def errors(windows: list[dict], peer: str) -> int:
-    return sum(window["errors"].get(peer, 0) for window in windows)
+def problem(windows: Sequence[Window], peer: str) -> str:
+    """Returns what went wrong first, or nothing."""
+    return next((window["problems"][peer] for window in windows if peer in window["problems"]), "")
 
 
-def cpu_cell(windows: list[dict], peer: str) -> str:
+def change_heading(jars: Sequence[str]) -> list[str]:
+    """Returns the heading of the column that compares the last jar with the first, if there are several."""
+    return [f"{jars[-1]} / {jars[0]}"] if jars[1:] else []
+
+
+def change_cell(jars: Sequence[str], costs: Callable[[str], list[float]]) -> list[str]:
+    """Returns a cell of that column. A figure that only the first jar has counts as worse."""
+    if not jars[1:]:
+        return []
+    first, last = costs(jars[0]), costs(jars[-1])
+    if not sum(first):
+        return ["–"]
+    if not last:
+        return [WORSE]
+    change = statistics.mean(last) / statistics.mean(first)
+    return [f"{change:.2f} {WORSE}" if change > _TOLERATED else f"{change:.2f}"]
+
+
+def cpu_cell(windows: Sequence[Window], peer: str) -> str:
     own = [window for window in windows if peer in window["us"]]
     if not own:
         return "–"
-    if errors(own, peer):
-        return f"{errors(own, peer)} failed requests"
+    if problem(own, peer):
+        return problem(own, peer)
     if peer == own[0]["unit"]:
         first_group = [window["us"][peer] for window in own if window["us"].keys() == own[0]["us"].keys()]
         return f"1 ({statistics.mean(first_group):.0f} µs)"
     return spread(ratios(own, peer), average=statistics.mean) + saturation_mark(own, peer)
 
 
-def saturation_mark(windows: list[dict], peer: str) -> str:
+def saturation_mark(windows: Sequence[Window], peer: str) -> str:
     own = [window for window in windows if peer in window["us"] and peer != window["unit"]]
     return " †" if any(window["busy"] > _SATURATED for window in own) else ""
 
@@ -70,18 +94,22 @@ def with_footnotes(text: str) -> str:
     return "\n\n".join([text, *(f"{mark} {note}" for mark, note in _FOOTNOTES.items() if mark in text)])
 
 
-def _cpu_table(heading: str, peers: list[str], rows: dict[str, list[dict]]) -> str:
-    cells = [[row, *(cpu_cell(windows, peer) for peer in peers)] for row, windows in rows.items()]
-    return with_footnotes(markdown([f"{heading}, {title(peers[0])} = 1", *map(title, peers)], cells))
+def _cpu_table(heading: str, peers: list[str], rows: dict[str, list[dict]], jars: Sequence[str]) -> str:
+    cells = [
+        [row, *(cpu_cell(windows, peer) for peer in peers), *change_cell(jars, lambda jar: ratios(windows, jar))]
+        for row, windows in rows.items()
+    ]
+    head = [f"{heading}, {title(peers[0])} = 1", *map(title, peers), *change_heading(jars)]
+    return with_footnotes(markdown(head, cells))
 
 
-def cpu_tables(figures: dict) -> str:
+def cpu_tables(figures: dict, jars: Sequence[str] = ()) -> str:
     """Formats the result of `cpu.measure`."""
     peers = figures["peers"]
     scenarios = {BY_NAME[name].title: windows for name, windows in figures["scenarios"].items()}
-    tables = [_cpu_table("CPU time per request", peers, scenarios)]
+    tables = [_cpu_table("CPU time per request", peers, scenarios, jars)]
     if figures["warmup"]:
-        tables.append(_cpu_table("The site after the start", peers, figures["warmup"]))
+        tables.append(_cpu_table("The site after the start", peers, figures["warmup"], jars))
     rows = [
         [moment, *(memory_cell(*sizes[peer]) if peer in sizes else "–" for peer in peers)]
         for moment, sizes in figures["memory"].items()
@@ -93,7 +121,7 @@ def memory_cell(resident: float, anonymous: float) -> str:
     return f"{resident:.0f} ({anonymous:.0f})"
 
 
-def quiet_tables(quiet: dict) -> str:
+def quiet_tables(quiet: dict, jars: Sequence[str]) -> str:
     """Formats the result of `quiet.measure`."""
     peers, seconds = list(quiet["start"]), quiet["seconds"]
     periods = {f"{i * seconds}–{(i + 1) * seconds} s": [window] for i, window in enumerate(quiet["windows"])}
@@ -105,7 +133,7 @@ def quiet_tables(quiet: dict) -> str:
             *(memory_cell(*quiet["memory"][peer]) for peer in peers),
         ],
     ]
-    return _cpu_table("CPU time", peers, periods) + "\n\n" + markdown(["", *map(title, peers)], rows)
+    return _cpu_table("CPU time", peers, periods, jars) + "\n\n" + markdown(["", *map(title, peers)], rows)
 
 
 def rate_table(rate: dict[str, list[dict]]) -> str:
@@ -120,19 +148,3 @@ def rate_table(rate: dict[str, list[dict]]) -> str:
         for peer, rounds in rate.items()
     ]
     return with_footnotes(markdown(["", "Requests a second", "p99, ms", "% of its CPU"], rows))
-
-
-def tables(part: dict) -> str:
-    """Formats one part of a results file."""
-    formats = {"figures": cpu_tables, "quiet": quiet_tables, "rate": rate_table, "table": str}
-    return "".join(format_(part[key]) for key, format_ in formats.items() if part.get(key))
-
-
-def report(parts: dict[str, dict]) -> str:
-    paragraphs = []
-    for name, part in parts.items():
-        facts = {**part["machine"], **part["versions"], **part["jars"]}
-        paragraphs += [f"## {name} ({part['date']}, {part['seconds']} s)"]
-        paragraphs += [", ".join(f"{key}: {value}" for key, value in facts.items()), tables(part)]
-        paragraphs += [f"FAILED: {part['failure']}"] if "failure" in part else []
-    return "\n\n".join(filter(None, paragraphs))

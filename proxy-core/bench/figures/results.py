@@ -5,7 +5,7 @@ import json
 import re
 from pathlib import Path
 
-from figures import chart, report, summary
+from figures import chart, report, rows, summary
 from harness.failure import Failure
 
 _BEGIN, _END = "<!-- proxy-core/bench/run readme replaces these figures. -->", "<!-- End of the figures. -->"
@@ -19,14 +19,16 @@ _HEADINGS = {
     "warmup": "Latency after a start",
     "memory": "Memory under floods",
     "line": "Uploads and tunnels over long distances",
-    "startup": "Startup and commands",
+    "startup": "Startup",
     "idle": "Idle processes",
 }
 # What a reader needs to know in order to interpret a part.
+_LOGS = "Scrimp LB writes its request log, and the other proxies write access logs."
 _NOTES = {
     "quiet": "One visitor arrives each second and sends ten requests."
-    " The figures include the idle work of each process.",
-    "rate": "64 plain HTTP/1.1 connections each send the next request as soon as they have a response.",
+    f" The figures include the idle work of each process. {_LOGS}",
+    "cpu": _LOGS,
+    "rate": f"64 plain HTTP/1.1 connections each send the next request as soon as they have a response. {_LOGS}",
     "memory": "The control group is not charged for files that other processes have read first, and version 1 of"
     " control groups is not charged for sockets."
     " The same floods may therefore exceed the limit of a container of that size.",
@@ -37,7 +39,9 @@ _NOTES = {
     " The two come from separate runs, so compare figures only within one table.",
     "idle": "These figures are from the second minute after all processes have started, when Java is still compiling.",
 }
-PARTS = list(_HEADINGS)
+# These parts consist of rows, which may come from several runs. Each group of rows is a section of the page.
+ROW_PARTS = ("features", "control")
+PARTS = [*_HEADINGS, *ROW_PARTS]
 
 
 def read(file: Path) -> dict[str, dict]:
@@ -58,14 +62,63 @@ def save(file: Path, name: str, part: dict) -> None:
         raise Failure(f"cannot write {file}: {problem.strerror}") from problem
 
 
-def write_readme(parts: dict[str, dict], root: Path) -> list[str]:
-    """Writes the last jar's figures into the README, its chart and the page of measurements.
+def earlier_rows(file: Path, name: str, jars: list[str]) -> dict:
+    """Returns the rows that a part has already, and the versions of the programs that took part in them."""
+    earlier = read(file).get(name, {}) if file.exists() else {}
+    if earlier.get("rows") and list(earlier["jars"]) != jars:
+        raise Failure(f"{file} has rows for the jars {', '.join(earlier['jars'])}; use these names, or another --out")
+    return {"rows": earlier.get("rows", {}), "versions": earlier.get("versions", {})}
 
-    Returns the parts that are missing or failed.
+
+def _tables(part: dict) -> str:
+    jars = list(part["jars"])
+    formats = {
+        "figures": lambda figures: report.cpu_tables(figures, jars),
+        "quiet": lambda quiet: report.quiet_tables(quiet, jars),
+        "rate": report.rate_table,
+        "rows": lambda measured: rows.tables(part["groups"], measured, jars),
+        "table": str,
+    }
+    return "".join(format_(part[key]) for key, format_ in formats.items() if part.get(key))
+
+
+def describe(parts: dict[str, dict]) -> str:
+    """Returns all tables of some parts, with all jars."""
+    paragraphs = []
+    for name, part in parts.items():
+        facts = {**part["machine"], **part["versions"], **part["jars"]}
+        paragraphs += [f"## {name} ({part['date']}, {part['seconds']} s)"]
+        paragraphs += [", ".join(f"{key}: {value}" for key, value in facts.items()), _tables(part)]
+        paragraphs += [f"FAILED: {part['failure']}"] if "failure" in part else []
+    return "\n\n".join(filter(None, paragraphs))
+
+
+def write_readme(parts: dict[str, dict], root: Path) -> list[str]:
+    """Writes the last jar's figures into the page of measurements, the README and its chart.
+
+    A section keeps its old figures unless the results have all of its new ones. Returns what was done, in sentences.
     """
-    good = {name: parts[name] for name in PARTS if name in parts and "failure" not in parts[name]}
-    if not good.keys() >= set(summary.PARTS):
-        raise Failure(f"the README needs a complete measurement of the parts {', '.join(summary.PARTS)}")
+    good = {name: parts[name] for name in _HEADINGS if name in parts and "failure" not in parts[name]}
+    sections = {_HEADINGS[name]: _section(name, part) for name, part in good.items()}
+    said = [f"Left out the part {name}, which has failed." for name in _HEADINGS if name in parts and name not in good]
+    for part in (parts[name] for name in ROW_PARTS if name in parts):
+        for heading, measured in rows.by_group(part["groups"], part["rows"]).items():
+            if missing := [name for name in part["groups"][heading] if name not in measured]:
+                said.append(f"Left out '{heading}', which lacks the rows {','.join(missing)}.")
+            else:
+                sections[heading] = _row_section(heading, measured, part)
+    if not sections:
+        raise Failure(" ".join(["the results have no complete measurement of any section.", *said]))
+    if good.keys() >= set(summary.PARTS):
+        _write_summary(good, root)
+        said.append("Wrote README.md and its chart.")
+    else:
+        said.append(f"Left README.md as it is, because it needs the parts {', '.join(summary.PARTS)}.")
+    _replace_figures(root / _PAGE, list((_sections_of(root / _PAGE) | sections).values()))
+    return [*said, f"Wrote these sections of {_PAGE}: {'; '.join(sections)}."]
+
+
+def _write_summary(good: dict[str, dict], root: Path) -> None:
     cpu = good["cpu"]
     if any(good[name]["jars"] != cpu["jars"] for name in summary.PARTS):
         raise Failure(f"the parts {', '.join(summary.PARTS)} must measure the same jars, because they share a table")
@@ -73,23 +126,36 @@ def write_readme(parts: dict[str, dict], root: Path) -> list[str]:
         raise Failure("the README's unit is nginx, so nginx must be the first of --peers")
     picture = f"![Bar charts of CPU time and memory from the table below]({_CHART})"
     _replace_figures(root / "README.md", [picture, summary.table(good), _provenance(cpu) + "."])
-    _replace_figures(root / _PAGE, [_section(name, part) for name, part in good.items()])
     (root / _CHART).write_text(chart.svg(summary.panels(good)) + "\n")
-    return [name for name in PARTS if name not in good]
 
 
-def _provenance(part: dict) -> str:
-    return f"Measured on {part['date']} on {part['machine']['cpu']} (jar: {list(part['jars'].values())[-1]})"
+def _provenance(part: dict, jar: str = "") -> str:
+    return f"Measured on {part['date']} on {part['machine']['cpu']} (jar: {jar or list(part['jars'].values())[-1]})"
+
+
+def _versions(part: dict) -> str:
+    return ", ".join(f"{report.title(program)} {version}" for program, version in part["versions"].items())
 
 
 def _section(name: str, part: dict) -> str:
-    text = only_last_jar(report.tables(part), list(part["jars"]))
+    text = only_last_jar(_tables(part), list(part["jars"]))
     if name == "idle":
         text = text.partition("\n\n")[0]  # The table of threads is only of use to developers.
-    versions = ", ".join(f"{report.title(program)} {version}" for program, version in part["versions"].items())
-    return "\n\n".join(
-        filter(None, [f"## {_HEADINGS[name]}", text, _NOTES.get(name), f"{_provenance(part)}, with {versions}."])
-    )
+    paragraphs = [f"## {_HEADINGS[name]}", text, _NOTES.get(name), f"{_provenance(part)}, with {_versions(part)}."]
+    return "\n\n".join(filter(None, paragraphs))
+
+
+def _row_section(heading: str, measured: dict[str, rows.Row], part: dict) -> str:
+    last = list(part["jars"])[-1:]
+    digests = " and ".join(dict.fromkeys(row["jar"] for row in measured.values()))
+    text = only_last_jar(rows.table(measured, last), last)
+    return f"## {heading}\n\n{text}\n\n{_provenance(part, digests)}, with {_versions(part)}."
+
+
+def _sections_of(page: Path) -> dict[str, str]:
+    """Returns the text of each section of figures by its heading."""
+    figures = page.read_text().partition(_BEGIN)[2].partition(_END)[0]
+    return {text.partition("\n")[0]: f"## {text.strip()}" for text in re.split(r"(?m)^## ", figures)[1:]}
 
 
 def _replace_figures(page: Path, paragraphs: list[str]) -> None:

@@ -1,4 +1,4 @@
-"""The certificate that every peer shows: self-signed, P-256, for the application's name and for loopback."""
+"""The self-signed certificates that the peers show."""
 
 import subprocess
 from dataclasses import dataclass
@@ -13,17 +13,28 @@ from harness.scenarios import HOST
 class Certificate:
     """Files in PEM."""
 
+    name: str
     chain: Path
     key: Path
     both: Path  # one behind the other, as HAProxy wants it
 
 
 def make(directory: Path) -> Certificate:
-    made = Certificate(directory / "chain.pem", directory / "key.pem", directory / "both.pem")
-    command = [tools.path_of("openssl"), "req", "-x509", "-nodes", "-days", "2", "-subj", f"/CN={HOST}"]
-    command += ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
+    """Makes the common certificate, with a P-256 key."""
     # wrk asks for the address by SNI, h2load for the name, and gtlsclient for localhost.
-    command += ["-addext", f"subjectAltName=DNS:{HOST},DNS:localhost,IP:127.0.0.1"]
+    names = f"DNS:{HOST},DNS:*.example.com,DNS:localhost,IP:127.0.0.1"
+    return _make(directory, "", HOST, names, ["ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"])
+
+
+def make_rsa(directory: Path) -> Certificate:
+    """Makes one for a name that the common certificate does not cover."""
+    return _make(directory, "rsa-", "rsa.example.org", "DNS:rsa.example.org", ["rsa:2048"])
+
+
+def _make(directory: Path, prefix: str, name: str, alternatives: str, key: list[str]) -> Certificate:
+    made = Certificate(name, *(directory / f"{prefix}{part}.pem" for part in ("chain", "key", "both")))
+    command = [tools.path_of("openssl"), "req", "-x509", "-nodes", "-days", "2", "-subj", f"/CN={name}"]
+    command += ["-newkey", *key, "-addext", f"subjectAltName={alternatives}"]
     command += ["-keyout", str(made.key), "-out", str(made.chain)]
     result = subprocess.run(command, capture_output=True, text=True, timeout=30)
     if result.returncode:

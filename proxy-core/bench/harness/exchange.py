@@ -1,9 +1,11 @@
 """One plain request, to see whether somebody is there and answers rightly."""
 
-import gzip
 import http.client
+import socket
 import ssl
 import time
+from collections.abc import Callable
+from pathlib import Path
 
 from harness.failure import Failure
 from harness.process import Process
@@ -12,39 +14,57 @@ from harness.scenarios import HOST
 START_SECONDS = 90
 # For one request to a cold JVM on a busy machine.
 _ANSWER_SECONDS = 30
+# Everybody shows a certificate that was made a moment ago; what is tried is the answer.
+_TRUSTING = ssl._create_unverified_context()
 
 
-def get(port: int, path: str, encrypted: bool = False, host: str = HOST) -> tuple[int, bytes, str]:
-    """Status, body, and which of the origin's endpoints answered."""
-    if encrypted:
-        # Everybody shows a certificate that was made a moment ago; what is tried is the answer.
-        trusting = ssl._create_unverified_context()
-        connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=_ANSWER_SECONDS, context=trusting)
-    else:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=_ANSWER_SECONDS)
+def get(
+    to: int | Path, path: str, encrypted: bool = False, host: str = HOST, coding: str = "identity"
+) -> tuple[int, bytes, str]:
+    """Asks a local port or a Unix socket. Returns the status, the body as it was sent, and the origin's endpoint."""
+    family, address = (socket.AF_INET, ("127.0.0.1", to)) if isinstance(to, int) else (socket.AF_UNIX, str(to))
+    connection = http.client.HTTPConnection(host)
     try:
-        coding = "gzip" if path.startswith("/gzip/") else "identity"
+        connection.sock = socket.socket(family)
+        connection.sock.settimeout(_ANSWER_SECONDS)
+        connection.sock.connect(address)
+        if family == socket.AF_INET:
+            connection.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if encrypted:
+            connection.sock = _TRUSTING.wrap_socket(connection.sock, server_hostname=host)
         connection.request("GET", path, headers={"Host": host, "Connection": "close", "Accept-Encoding": coding})
         response = connection.getresponse()
-        body = gzip.decompress(response.read()) if response.getheader("Content-Encoding") == "gzip" else response.read()
-        return response.status, body, response.getheader("X-Endpoint", "")
+        return response.status, response.read(), response.getheader("X-Endpoint", "")
     finally:
         connection.close()
 
 
-def await_answer(name: str, process: Process, port: int, path: str = "/small", host: str = HOST) -> None:
+def await_answer(
+    name: str,
+    process: Process,
+    port: int,
+    path: str = "/small",
+    host: str = HOST,
+    encrypted: bool = False,
+    pause: float = 0.01,
+) -> None:
     """Waits for the first 200."""
+    await_true(name, process, f"answer 200 on port {port}", lambda: get(port, path, encrypted, host)[0] == 200, pause)
+
+
+def await_true(name: str, process: Process, what: str, done: Callable[[], bool], pause: float) -> None:
+    """Waits until a process has done `what`. A request that gets no response counts as not yet."""
     deadline = time.monotonic() + START_SECONDS
     while time.monotonic() < deadline:
         if process.ended():
-            raise Failure(f"{name} ended at once: {process.last_words()}")
+            raise Failure(f"{name} has ended: {process.last_words()}")
         try:
-            if get(port, path, host=host)[0] == 200:
+            if done():
                 return
         except (OSError, http.client.HTTPException):
             pass
-        time.sleep(0.01)
-    raise Failure(f"{name} did not answer 200 on port {port} within {START_SECONDS} s: {process.last_words()}")
+        time.sleep(pause)
+    raise Failure(f"{name} did not {what} within {START_SECONDS} s: {process.last_words()}")
 
 
 def await_ready(name: str, process: Process, admin_port: int) -> None:
@@ -61,6 +81,5 @@ def check(name: str, port: int, path: str, expected: bytes, encrypted: bool) -> 
             seen = f"{status} and {len(body)} bytes"
             raise Failure(f"{name} answers {path} with {seen}, not with the origin's {len(expected)}")
         endpoints.add(endpoint)
-    # A file or a cached response comes from the proxy itself.
-    if len(endpoints) < 2 and not path.startswith(("/files/", "/packed/", "/cache/")):
+    if len(endpoints) < 2:
         raise Failure(f"{name} used only the endpoint {endpoints}, not both")

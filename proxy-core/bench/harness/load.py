@@ -1,19 +1,19 @@
-"""The load generators: h2load and gtlsclient for the scenarios, wrk for saturation, and openloop.c for latency."""
+"""The load generators: h2load and `generator` for the scenarios, wrk for saturation, and openloop.c for latency."""
 
 import json
 import re
-import shlex
 import tempfile
-import zlib
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 
-from harness import origin, process, tools
+from harness import process, tools
 from harness.failure import Failure
+from harness.generator import Generator, Outcome, Target
 from harness.paths import BENCH
-from harness.scenarios import HOST, Clients, Scenario
+from harness.scenarios import HOST, Clients, Job, Scenario, Visitors
 
 _GRACE_SECONDS = 60
 _CONNECTIONS = 64
@@ -35,25 +35,34 @@ class Load:
         self._cpu = cpu
         self._directory = directory
 
-    def send(self, scenario: Scenario, ports: list[int], seconds: int) -> list[int]:
-        """Sends the scenario's load to all ports at once. Returns the number of failed requests for each port."""
-        with ThreadPoolExecutor(len(ports) * len(scenario.clients)) as threads:
-            loads = [
-                [threads.submit(self._send, scenario, kind, port, seconds) for kind in scenario.clients]
-                for port in ports
-            ]
-        return [scenario.rate() * seconds - sum(load.result() for load in of_port) for of_port in loads]
+    @cached_property
+    def generator(self) -> Generator:
+        """It is built at its first use, so that the scenarios of the plain site need no Go."""
+        return Generator(self._directory, self._cpu)
 
-    def send_or_fail(self, scenario: Scenario, ports: list[int], seconds: int) -> None:
+    def disconnect(self) -> None:
+        """Closes the connections that the generator keeps between windows."""
+        if "generator" in vars(self):
+            self.generator.stop()
+
+    def send(self, scenario: Scenario, targets: list[Target], seconds: int) -> list[Outcome]:
+        """Sends the scenario's load to all targets at once."""
+        load = scenario.load
+        if isinstance(load, Job):
+            return self.generator.send(load, targets, seconds)
+        with ThreadPoolExecutor(len(targets) * len(load.clients)) as threads:
+            sent = [[threads.submit(self._send, load, kind, to, seconds) for kind in load.clients] for to in targets]
+        failed = [load.count(seconds) - sum(good.result() for good in of_target) for of_target in sent]
+        return [Outcome(f"{count} requests failed" if count else "") for count in failed]
+
+    def send_or_fail(self, scenario: Scenario, targets: list[Target], seconds: int) -> None:
         """Sends load for which no table shows failed requests, and ends the measurement if there are any."""
-        failed = sum(self.send(scenario, ports, seconds))
-        if failed:
-            raise Failure(f"{failed} requests failed in the scenario {scenario.name}")
+        for outcome in self.send(scenario, targets, seconds):
+            if outcome.problem:
+                raise Failure(f"{outcome.problem} in the scenario {scenario.name}")
 
-    def _send(self, scenario: Scenario, clients: Clients, port: int, seconds: int) -> int:
+    def _send(self, visitors: Visitors, clients: Clients, target: Target, seconds: int) -> int:
         """Returns the number of good responses."""
-        if scenario.protocol == "h3":
-            return self._send_by_http3(scenario, clients, port, seconds)
         options = [f"--requests={clients.connections * clients.requests * seconds}"]
         if clients.kept:
             options += [f"--clients={clients.connections}", f"--rps={clients.requests}"]
@@ -63,46 +72,24 @@ class Load:
                 "--rate=1",
                 f"--rate-period={1000 // clients.connections}ms",
             ]
-        return good_responses(
-            self.h2load(scenario, port, clients.streams, options, seconds), scenario.protocol == "gzip"
-        )
+        return good_responses(self.h2load(visitors, target, clients.streams, options, seconds))
 
-    def _send_by_http3(self, scenario: Scenario, clients: Clients, port: int, seconds: int) -> int:
-        command = [
-            tools.path_of("gtlsclient"),
-            "--no-quic-dump",
-            "--no-http-dump",
-            "--exit-on-all-streams-close",
-            "--timeout=5s",
-        ]
-        command += [
-            f"--nstreams={clients.requests}",
-            "127.0.0.1",
-            str(port),
-            f"https://{HOST}:{port}{scenario.paths[0]}",
-        ]
-        client = f"{shlex.join(command)} 2>&1 | grep -ac ':status: 200' & sleep {1 / clients.connections}; "
-        output, _ = process.run(
-            ["sh", "-c", client * clients.connections * seconds + "wait"], self._cpu, seconds + _GRACE_SECONDS
-        )
-        return sum(map(int, output.split()))
-
-    def visit(self, scenario: Scenario, port: int, requests: int, streams: int) -> list[float]:
+    def visit(self, visitors: Visitors, target: Target, requests: int, streams: int) -> list[float]:
         """Sends requests on one new connection, and returns their latencies in milliseconds."""
         with tempfile.NamedTemporaryFile("r", dir=self._directory) as log:
-            output = self.h2load(scenario, port, streams, [f"--requests={requests}", f"--log-file={log.name}"], 0)
+            output = self.h2load(visitors, target, streams, [f"--requests={requests}", f"--log-file={log.name}"], 0)
             if good_responses(output) < requests:
                 raise Failure(f"a visitor got only {good_responses(output)} of {requests} responses")
             return visit_latencies(log.read(), output, streams)
 
-    def h2load(self, scenario: Scenario, port: int, streams: int, options: list[str], seconds: int) -> str:
+    def h2load(self, visitors: Visitors, target: Target, streams: int, options: list[str], seconds: int) -> str:
         """Runs h2load, which is expected to take `seconds`, and returns its output."""
         command = [tools.path_of("h2load"), *options, f"--max-concurrent-streams={streams}" if streams else "--h1"]
-        command += [f"--header={line}" for line in (f":authority: {HOST}", *scenario.headers)]
-        first, *further = scenario.paths
+        command += [f"--header={line}" for line in (f":authority: {target.host}", *visitors.headers)]
+        first, *further = visitors.paths
         command += [
-            f"--connect-to=127.0.0.1:{port}",
-            f"{'https' if scenario.encrypted() else 'http'}://{HOST}{first}",
+            f"--connect-to=127.0.0.1:{target.port}",
+            f"{'https' if target.encrypted else 'http'}://{target.host}{first}",
             *further,
         ]
         return process.run(command, self._cpu, 3 * seconds + _GRACE_SECONDS)[0]
@@ -130,20 +117,12 @@ class Load:
         return Figures(**json.loads(lines[0].removeprefix("FIGURES ")))
 
 
-def good_responses(output: str, compressed: bool = False) -> int:
-    """Counts the complete 2xx responses in the output of h2load.
-
-    :param compressed: subtract an estimate of the uncompressed responses, which would make a proxy look cheap
-    """
-    found = re.search(r"(\d+) succeeded.*?(\d+) 2xx.*\((\d+)\) data", output, re.DOTALL)
+def good_responses(output: str) -> int:
+    """Counts the complete 2xx responses in the output of h2load."""
+    found = re.search(r"(\d+) succeeded.*?(\d+) 2xx", output, re.DOTALL)
     if not found:
         raise Failure(f"h2load gave no figures: {output.strip()[-300:]}")
-    good = min(int(found[1]), int(found[2]))
-    if not compressed:
-        return good
-    # A tenth more is allowed for other settings of zlib.
-    packed = 1.1 * len(zlib.compress(origin.PAGE, 4))
-    return good - max(0, round((int(found[3]) - good * packed) / (len(origin.PAGE) - packed)))
+    return min(int(found[1]), int(found[2]))
 
 
 def visit_latencies(log: str, output: str, streams: int) -> list[float]:

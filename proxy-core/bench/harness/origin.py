@@ -1,7 +1,6 @@
-"""The origin behind all proxies: nginx answering from memory, on two ports so that there is something to balance."""
+"""The origin of the plain site: nginx answering from memory, on two ports so that there is something to balance."""
 
 import os
-import random
 from pathlib import Path
 
 from harness import tools
@@ -12,24 +11,7 @@ SMALL = b"s" * 128
 TEN_K = b"k" * 10_240
 HUNDRED_K = b"h" * 102_400
 ONE_M = b"m" * 1_048_576
-
-
-def _page(size: int) -> bytes:
-    """Always the same HTML. Like a real page, it shrinks to about a quarter."""
-    chance = random.Random(1)
-    words = ["".join(chance.choices("etaoinshrdlucmfwypvbg", k=chance.randint(2, 9))) for _ in range(800)]
-    frequencies = [1 / rank for rank in range(1, len(words) + 1)]
-    page = ""
-    while len(page) < size:
-        link, *text = chance.choices(words, frequencies, k=chance.randint(4, 24))
-        page += f'<li class="entry"><a href="/pages/{link}">{link}</a>\n  <p>{" ".join(text)}.</p></li>\n'
-    return page[:size].encode()
-
-
-PAGE = _page(51_200)
 BODIES = {"/small": SMALL, "/10k": TEN_K, "/100k": HUNDRED_K, "/1m": ONE_M}
-BODIES |= {"/files/10k": TEN_K, "/files/1m": ONE_M, "/gzip/50k": PAGE}
-BODIES |= {"/cache/10k": TEN_K, "/cache/500k": ONE_M[:512_000], "/cache/50k": PAGE, "/packed/300k.html": _page(307_200)}
 
 
 def temporary_paths(directory: Path) -> str:
@@ -45,31 +27,15 @@ def nginx_main(directory: Path) -> str:
     return f"daemon off; worker_processes 1; {user} pid {directory}/nginx.pid; error_log {directory}/error.log warn;"
 
 
-def write_files(directory: Path) -> Path:
-    """A directory for a peer to serve by itself."""
-    _write_bodies(directory / "www", ("/files/", "/packed/"))
-    return directory / "www"
-
-
-def _write_bodies(directory: Path, prefixes: tuple[str, ...]) -> None:
-    for path, body in BODIES.items():
-        if path.startswith(prefixes):
-            file = directory / path[1:]
-            file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_bytes(body)
-
-
 def start(directory: Path, ports: tuple[int, int], cpu: int) -> Process:
     (directory / "1m").write_bytes(ONE_M)
     (directory / "100k").write_bytes(HUNDRED_K)
-    _write_bodies(directory, ("/gzip/", "/cache/"))
     servers = "\n".join(
         f"""  server {{
     listen 127.0.0.1:{port} backlog=4096;
     add_header X-Endpoint {port};
     root {directory};
-    location /gzip/ {{ default_type text/html; }}
-    location /cache/ {{ default_type text/html; }}
+    location /articles/ {{ return 200 "{SMALL.decode()}"; }}
     location = /small {{ return 200 "{SMALL.decode()}"; }}
     location = /10k {{ set $part "{TEN_K[:2560].decode()}"; return 200 "$part$part$part$part"; }}
   }}"""

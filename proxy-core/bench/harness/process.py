@@ -5,14 +5,17 @@ import os
 import resource
 import signal
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
+from dataclasses import dataclass
 from pathlib import Path
 
 from harness import tools
 from harness.failure import Failure
 
 _OPEN_FILES = 65_536
+_COMMAND_SECONDS = 180
 _TELL_ME_OF_PARENTS_DEATH = 1  # PR_SET_PDEATHSIG
 _NEW_NETWORK = 0x4000_0000  # CLONE_NEWNET
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -125,6 +128,64 @@ def run(
     except subprocess.TimeoutExpired:
         raise Failure(f"{Path(command[0]).name} did not end within {seconds:.0f} s") from None
     finally:
-        if process.poll() is None:
-            os.killpg(process.pid, signal.SIGKILL)
-            process.wait()
+        kill(process)
+
+
+@dataclass(frozen=True)
+class Finished:
+    """What a command printed, and its CPU time with that of its children."""
+
+    output: str
+    cpu_seconds: float
+
+
+def finish(
+    command: list[str], cpu: int | None, environment: dict[str, str], exit_codes: tuple[int, ...] = (0,)
+) -> Finished:
+    """Runs a command to its end, and fails unless it has one of the exit codes."""
+    with tempfile.TemporaryFile("w+") as output, tempfile.TemporaryFile("w+") as errors:
+        process = subprocess.Popen(
+            command,
+            stdin=subprocess.DEVNULL,
+            stdout=output,
+            stderr=errors,
+            env=environment,
+            start_new_session=True,
+            preexec_fn=_prepare(cpu),
+        )
+        try:
+            deadline = time.monotonic() + _COMMAND_SECONDS
+            # Popen.wait would discard the CPU time.
+            while not (ended := os.wait4(process.pid, os.WNOHANG))[0]:
+                if time.monotonic() > deadline:
+                    raise Failure(f"{Path(command[0]).name} did not end within {_COMMAND_SECONDS} s")
+                time.sleep(0.01)
+            process.returncode = os.waitstatus_to_exitcode(ended[1])
+        finally:
+            kill(process)
+        output.seek(0)
+        errors.seek(0)
+        if process.returncode not in exit_codes:
+            said = (output.read() + errors.read()).strip()[-300:]
+            raise Failure(f"{Path(command[0]).name} ended with {process.returncode}: {said}")
+        return Finished(output.read(), ended[2].ru_utime + ended[2].ru_stime)
+
+
+def converse(command: list[str], cpu: int, environment: dict[str, str]) -> subprocess.Popen[str]:
+    """Starts a program that answers lines of its input. End it with `kill`."""
+    return subprocess.Popen(
+        command,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
+        env=environment,
+        start_new_session=True,
+        preexec_fn=_prepare(cpu),
+    )
+
+
+def kill(process: subprocess.Popen) -> None:
+    """Ends a process of this module and its group, unless it has ended."""
+    if process.poll() is None:
+        os.killpg(process.pid, signal.SIGKILL)
+        process.wait()

@@ -3,7 +3,6 @@
 import os
 import re
 import time
-from collections.abc import Iterator
 from contextlib import suppress
 
 _TICKS = os.sysconf("SC_CLK_TCK")
@@ -62,15 +61,30 @@ def _threads(pid: int) -> list[str]:
         return []  # it ended meanwhile
 
 
-def _session_threads(leader: int) -> Iterator[tuple[int, int, bool, list[int]]]:
-    """Of each thread of a session: its process, its id, whether it is a JIT compiler, and its `_fields`."""
-    for pid in session(leader):
+def lifetime_seconds(leader: int) -> float:
+    """Returns the CPU time of a session, with that of the leader's children that have ended, such as old workers."""
+    return cpu_seconds(session(leader)) + sum(_fields(f"/proc/{leader}/stat")[1][13:15]) / _TICKS
+
+
+def _thread_seconds(pids: list[int], compilers: bool) -> dict[int, float]:
+    """Returns the CPU seconds of each thread that is a JIT compiler, or of each other thread."""
+    seconds = {}
+    for pid in pids:
         for thread in _threads(pid):
             try:
                 name, fields = _fields(f"/proc/{pid}/task/{thread}/stat")
             except OSError:
                 continue  # it ended meanwhile
-            yield pid, int(thread), bool(re.match(r"C[12] Compiler", name)), fields
+            if bool(re.match(r"C[12] Compiler", name)) == compilers:
+                # A tick is 10 ms, and on a busy machine a run may get only a few. Not every kernel counts finer.
+                nanoseconds = int(first_line(f"/proc/{pid}/task/{thread}/schedstat").partition(" ")[0] or 0)
+                seconds[int(thread)] = nanoseconds / 1e9 or sum(fields[11:13]) / _TICKS
+    return seconds
+
+
+def compiling(pids: list[int]) -> dict[int, float]:
+    """CPU seconds of each JIT compiler of some processes."""
+    return _thread_seconds(pids, compilers=True)
 
 
 def working(leader: int) -> dict[int, float]:
@@ -78,17 +92,11 @@ def working(leader: int) -> dict[int, float]:
 
     The whole less the compilers would not do: they run on between the two readings, and may use far more than the rest.
     """
-    seconds = {}
-    for pid, thread, compiles, fields in _session_threads(leader):
-        if not compiles:
-            # A tick is 10 ms, and on a busy machine a run may get only a few. Not every kernel counts finer.
-            nanoseconds = int(first_line(f"/proc/{pid}/task/{thread}/schedstat").partition(" ")[0] or 0)
-            seconds[thread] = nanoseconds / 1e9 or sum(fields[11:13]) / _TICKS
-    return seconds
+    return _thread_seconds(session(leader), compilers=False)
 
 
 def worked(before: dict[int, float], after: dict[int, float]) -> float:
-    """CPU seconds between two results of `working`. A thread that has ended meanwhile counts nothing."""
+    """CPU seconds between two results of `working` or `compiling`. A thread that has ended counts nothing."""
     return sum(seconds - before.get(thread, 0.0) for thread, seconds in after.items())
 
 

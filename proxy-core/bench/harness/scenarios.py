@@ -1,9 +1,13 @@
-"""The kinds of load. All have a fixed rate that is well below saturation, as on a real site."""
+"""What a scenario is, and those of a plain site. The scenarios of the other features are in `feature_scenarios`."""
 
-from dataclasses import dataclass
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Literal
 
-# The name by which the load asks for the application; every peer routes by it and knows no other.
+# The name by which the load asks for the plain site. Each feature has a name of its own.
 HOST = "bench.example.com"
+MB = 1 << 20
 
 
 @dataclass(frozen=True)
@@ -17,24 +21,72 @@ class Clients:
 
 
 @dataclass(frozen=True)
-class Scenario:
-    """One kind of load."""
+class Visitors:
+    """Load that h2load sends to the plain site."""
 
-    name: str
-    title: str
-    protocol: str  # "http", "https": the peer reads requests; "tcp": it only passes bytes; "files": it has no origin;
-    # "gzip": it compresses the origin's responses; "h3": as "https", by HTTP/3; "cache": it answers from its cache;
-    # "cache-tls": the same by TLS; "copies": it compresses a file or a page, which it may cache
     clients: list[Clients]
     paths: tuple[str, ...] = ("/small",)
     headers: tuple[str, ...] = ()
+
+    def count(self, seconds: int) -> int:
+        return seconds * sum(clients.connections * clients.requests for clients in self.clients)
+
+
+@dataclass(frozen=True)
+class Job:
+    """Load that the program in `generator` sends. It checks each answer."""
+
+    path: str = "/body/small"  # {n} stands for a random number below `choices`
+    body: str = "small"  # the name of the expected body; if empty, `download` or `upload` says what is expected
+    rate: float = 1000  # requests or messages a second
+    bulk: bool = False  # whether a window's requests follow each other without a pause, and the cost is per GB
+    kind: Literal["http", "h3", "ws", "sse", "udp"] = "http"
+    connections: int = 10
+    burst: int = 1  # datagrams that are sent at once, or requests of one HTTP/3 connection
+    choices: int = 1
+    download: int = 0  # bytes of noise that a response must consist of
+    upload: int = 0  # bytes of a request body, message or datagram
+    part: int = 0  # bytes of a range, which lies in one of the first `choices` MB
+    contains: str = ""  # replaces the comparison of the body where each proxy makes its own
+    http2: bool = False
+    fresh: bool = False  # whether each request has a new connection, or each datagram a new flow
+    resume: bool = False  # whether each TLS session but the first must be a resumed one
+    tls12: bool = False
+    cached: bool = False  # whether nine of ten responses must come from a cache
+    headers: Mapping[str, str] = field(default_factory=dict)
+    expect: Mapping[str, str] = field(default_factory=dict)  # response headers, and what their values begin with
+
+    def count(self, seconds: int) -> int:
+        """Returns the requests of a window, which are a whole number of bursts for each connection."""
+        step = self.connections * self.burst
+        return math.ceil(self.rate * seconds / step) * step
+
+
+@dataclass(frozen=True)
+class Scenario:
+    """One kind of load. Unless it is a bulk transfer, its rate is fixed and well below saturation."""
+
+    name: str
+    title: str
+    listener: Literal["http", "https", "tcp", "relay"]  # "relay" is the feature's own port
+    load: Visitors | Job
+    peers: tuple[str, ...] = ("nginx", "haproxy", "caddy", "traefik")  # the other proxies that take part
+    feature: str | None = None  # the name of a `Feature`; None for the plain site
     training_seconds: int = 15  # of load that is not measured, in which a JVM compiles the code for this scenario
 
-    def encrypted(self) -> bool:
-        return self.protocol in ("https", "h3", "cache-tls")
+    def is_bulk(self) -> bool:
+        return isinstance(self.load, Job) and self.load.bulk
 
-    def rate(self) -> int:
-        return sum(clients.connections * clients.requests for clients in self.clients)
+    def has_varying_size(self) -> bool:
+        """Tells whether each proxy decides on the size of the response, so that less CPU time may mean more bytes."""
+        return isinstance(self.load, Job) and bool(self.load.contains or "Content-Encoding" in self.load.expect)
+
+    def units(self, seconds: int) -> float:
+        """Returns what the CPU time of a window is divided by: its requests, or its GB for a bulk transfer."""
+        count = self.load.count(seconds)
+        if isinstance(self.load, Job) and self.load.bulk:
+            return count * (self.load.download + self.load.upload) / (1024 * MB)
+        return count
 
 
 # Each visitor asks for these in turn.
@@ -52,35 +104,23 @@ BROWSER_HEADERS = (
     "sec-fetch-site: same-origin",
 )
 
-_BROWSERS = [Clients(10, 50, streams=6, kept=False), Clients(10, 20, kept=False)]
-_STEADY = [Clients(20, 50)]
-_GZIP = ("accept-encoding: gzip",)
+_BROWSERS = Visitors([Clients(10, 50, streams=6, kept=False), Clients(10, 20, kept=False)], VISITED, BROWSER_HEADERS)
+_ONE_BROWSER = Visitors([Clients(1, 10, streams=6, kept=False)], VISITED, BROWSER_HEADERS)
+_STEADY = Visitors([Clients(20, 50)])
 
 # What `run cpu` measures by default. One process serves them in this order.
 HEADLINE = [
-    Scenario("site", "A site: TLS, HTTP/2 and 1.1, mixed sizes", "https", _BROWSERS, VISITED, BROWSER_HEADERS),
+    Scenario("site", "A site: TLS, HTTP/2 and 1.1, mixed sizes", "https", _BROWSERS),
     Scenario("small", "HTTP keep-alive", "http", _STEADY),
-    Scenario("tls", "HTTPS keep-alive", "https", _STEADY),
-    Scenario("h2", "HTTP/2", "https", [Clients(20, 50, streams=6)]),
-    Scenario("100k", "HTTP/2, 100 KB", "https", [Clients(5, 20, streams=6)], ("/100k",), training_seconds=4),
-    Scenario("close", "A connection per request", "http", [Clients(250, 1, kept=False)], training_seconds=30),
-    Scenario("handshake", "A TLS handshake per request", "https", [Clients(50, 1, kept=False)]),
-    Scenario("tcp-small", "TCP", "tcp", _STEADY),
-    Scenario("file", "A static file of 10 KB", "files", _STEADY, ("/files/10k",)),
+    Scenario("h2", "HTTP/2", "https", Visitors([Clients(20, 50, streams=6)])),
+    Scenario("100k", "HTTP/2, 100 KB", "https", Visitors([Clients(5, 20, streams=6)], ("/100k",)), training_seconds=4),
+    Scenario("close", "A connection per request", "http", Visitors([Clients(250, 1, kept=False)]), training_seconds=30),
+    Scenario("handshake", "A TLS handshake per request", "https", Visitors([Clients(50, 1, kept=False)])),
+    Scenario("tcp-small", "TCP", "tcp", _STEADY, peers=("nginx", "haproxy", "traefik")),
 ]
 _FURTHER = [
-    Scenario("quiet", "A quiet site", "https", [Clients(1, 10, streams=6, kept=False)], VISITED, BROWSER_HEADERS),
-    Scenario("1m", "HTTP keep-alive, 1 MB", "http", [Clients(5, 10)], ("/1m",)),
-    Scenario("1000", "1,000 keep-alive connections", "http", [Clients(1000, 2)]),
-    Scenario("tcp-bulk", "TCP, 1 MB", "tcp", [Clients(5, 10)], ("/1m",)),
-    Scenario("file-1m", "A static file of 1 MB", "files", [Clients(5, 10)], ("/files/1m",)),
-    Scenario("gzip", "50 KB of HTML, compressed", "gzip", [Clients(2, 20)], ("/gzip/50k",), _GZIP),
-    Scenario("cache", "A cache hit of 10 KB", "cache", _STEADY, ("/cache/10k",)),
-    Scenario("cache-500k", "A cache hit of 500 KB", "cache", [Clients(5, 20)], ("/cache/500k",)),
-    Scenario("cache-h2", "A cache hit of 10 KB by HTTP/2", "cache-tls", [Clients(20, 50, streams=6)], ("/cache/10k",)),
-    Scenario("cache-tls-500k", "A cache hit of 500 KB by HTTPS", "cache-tls", [Clients(5, 20)], ("/cache/500k",)),
-    Scenario("cache-gzip", "A cached page of 50 KB, compressed", "copies", [Clients(4, 25)], ("/cache/50k",), _GZIP),
-    Scenario("file-gzip", "A file of 300 KB, compressed", "copies", [Clients(2, 10)], ("/packed/300k.html",), _GZIP),
-    Scenario("h3", "HTTP/3", "h3", [Clients(1, 500, kept=False)]),
+    Scenario("quiet", "A quiet site", "https", _ONE_BROWSER),
+    Scenario("1m", "HTTP keep-alive, 1 MB", "http", Visitors([Clients(5, 10)], ("/1m",))),
+    Scenario("1000", "1,000 keep-alive connections", "http", Visitors([Clients(1000, 2)])),
 ]
 BY_NAME = {scenario.name: scenario for scenario in HEADLINE + _FURTHER}

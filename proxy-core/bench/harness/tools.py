@@ -14,6 +14,7 @@ PACKAGES = {
     "haproxy": "haproxy",
     "caddy": "caddy",
     "traefik": None,
+    "go": None,
     "wrk": "wrk",
     "curl": "curl",
     "docker": "docker.io",
@@ -31,7 +32,11 @@ PACKAGES = {
 }
 
 # Debian's users have no sbin in their path, where nginx and haproxy are.
-_PATH = os.environ.get("PATH", "") + ":/usr/local/sbin:/usr/sbin:/sbin"
+_SBIN = ["/usr/local/sbin", "/usr/sbin", "/sbin"]
+# .ci/install puts the programs here that Debian lacks, or has in too old a version.
+_INSTALLED = Path(os.environ.get("SCRIMP_TEST_TOOLS") or Path.home() / ".cache/scrimp-test-tools")
+_FROM_CONDA = [str(found) for name in ("go", "traefik") for found in sorted(_INSTALLED.glob(f"{name}-*/bin"))[-1:]]
+_PATH = ":".join([os.environ.get("PATH", ""), *_SBIN, *_FROM_CONDA])
 
 
 def path_of(tool: str) -> str:
@@ -39,7 +44,7 @@ def path_of(tool: str) -> str:
     found = shutil.which(tool, path=_PATH)
     if not found:
         package = PACKAGES[tool]
-        how = f"apt-get install --no-install-recommends {package}" if package else "put its program into PATH"
+        how = f"apt-get install --no-install-recommends {package}" if package else "run .ci/install full"
         raise Missing(f"{tool} is missing: {how}")
     return found
 

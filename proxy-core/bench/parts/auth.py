@@ -16,6 +16,7 @@ from threading import Event
 
 from figures.report import spread
 from harness import exchange, oidc, peers
+from harness.content import BCRYPT_HASH, PASSWORD, USER
 from harness.failure import Failure
 from harness.load import Load
 from harness.peers import Scrimp, Site
@@ -27,12 +28,10 @@ from harness.stage import Stage
 _WRONG_A_SECOND = 500
 _GUESSING_CLIENTS = 100
 _OTHER_A_SECOND = 1000
-# Of "secret", at the cost that scrimp hash-password takes.
-_HASH = "$2b$10$abcdefghijklmnopqrstuuqflPDzB6gcMhKa1rZqKiun2YGL5sa2u"
 
 
 def _basic(password: str) -> str:
-    return "Basic " + base64.b64encode(f"anna:{password}".encode()).decode()
+    return "Basic " + base64.b64encode(f"{USER}:{password}".encode()).decode()
 
 
 @dataclass(frozen=True)
@@ -45,7 +44,7 @@ class Kind:
 
 
 KINDS = [
-    Kind("known password", {"users": {"anna": _HASH}}, lambda _: f"Authorization: {_basic('secret')}"),
+    Kind("known password", {"users": {USER: BCRYPT_HASH}}, lambda _: f"Authorization: {_basic(PASSWORD)}"),
     Kind("session", {"login": "sso", "emails": ["@example.com"]}, lambda port: oidc.log_in(port, HOST)),
 ]
 
@@ -54,7 +53,7 @@ def measure(peer: Scrimp, rounds: int, warmup_seconds: int, say: Callable[[str],
     """Prints the table for one jar. The load balancer has one CPU for everything, the hashing included."""
     with ExitStack() as stack:
         stage = Stage(stack)
-        load, site = stage.load, stage.site([])
+        load, site = stage.load, stage.site(encrypted=False)
         ports = {kind.name: stage.ports.free() for kind in KINDS}
         provider = oidc.Provider(site.directory)
         stack.callback(provider.stop)
@@ -124,7 +123,7 @@ def _log_in(port: int, source: str) -> float:
     start = time.monotonic()
     connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30, source_address=(source, 0))
     try:
-        connection.request("GET", "/small", headers={"Host": HOST, "Authorization": _basic("secret")})
+        connection.request("GET", "/small", headers={"Host": HOST, "Authorization": _basic(PASSWORD)})
         status = connection.getresponse().status
     finally:
         connection.close()

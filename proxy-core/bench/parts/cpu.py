@@ -1,8 +1,4 @@
-"""Compares the CPU time of proxies that run at the same moment on the same CPU, each under the same fixed load.
-
-Runs that take turns cannot tell 10 % apart on a virtual machine, because its speed changes from second to second. Here
-every change of speed affects all contestants alike ("duet benchmarking", Bulej et al., ICPE 2020).
-"""
+"""The CPU time of a plain site, from the start of the proxies, as a multiple of the first proxy's."""
 
 import time
 from collections.abc import Callable
@@ -14,7 +10,8 @@ from harness import exchange, origin, procfs
 from harness.failure import Failure
 from harness.peers import Caddy, Ours, Peer, Scrimp, Traefik
 from harness.scenarios import BY_NAME, Scenario
-from harness.stage import Running, Stage, isolate_network
+from harness.stage import Running, Stage, isolate_network, takes_part
+from harness.window import take_window
 
 # The longest time for which `until_ratio` extends a scenario.
 FURTHER_SECONDS = 150
@@ -52,7 +49,7 @@ def measure(plan: Plan, figures: dict, say: Callable[[str], None]) -> None:
     """Adds each result to `figures` at once, so that a failure does not lose the earlier ones."""
     unit = plan.peers[0]
     for scenario in plan.scenarios:
-        if scenario.protocol not in unit.protocols:
+        if not takes_part(unit, scenario):
             raise Failure(f"{unit.name} cannot run the scenario {scenario.name}; name another proxy first in --peers")
     isolate_network()
     figures.update(peers=[peer.name for peer in plan.peers], warmup={}, scenarios={}, memory={}, summary={})
@@ -60,7 +57,7 @@ def measure(plan: Plan, figures: dict, say: Callable[[str], None]) -> None:
         with ExitStack() as stack:
             _measure_group(plan, Stage(stack), group, figures, say)
     windows = [window for kind in ("warmup", "scenarios") for row in figures[kind].values() for window in row]
-    failed = [name for name in figures["peers"] if report.errors(windows, name)]
+    failed = [name for name in figures["peers"] if report.problem(windows, name)]
     if failed:
         raise Failure(f"requests to {', '.join(failed)} failed")
 
@@ -91,12 +88,13 @@ def _measure_group(plan: Plan, stage: Stage, group: list[Peer], figures: dict, s
         window = take_window(stage, everyone, site, _WARMUP_WINDOW_SECONDS, turn)
         note("warmup", f"{second}–{second + _WARMUP_WINDOW_SECONDS} s", [window])
     for scenario in plan.scenarios:
-        contestants = [running for running in everyone if scenario.protocol in running.peer.protocols]
+        contestants = [running for running in everyone if takes_part(running.peer, scenario)]
         if jars or contestants[1:]:
             windows = _measure_scenario(plan, stage, contestants, scenario)
             note("scenarios", scenario.name, windows)
             for name in windows[0]["us"]:
-                summary = {"ratio": report.ratio(windows, name), "errors": report.errors(windows, name)}
+                errors = sum(name in window["problems"] for window in windows)
+                summary = {"ratio": report.ratio(windows, name), "errors": errors}
                 figures["summary"].setdefault(scenario.name, {})[name] = summary
         if scenario is site:
             note_memory("As a busy site")
@@ -104,15 +102,18 @@ def _measure_group(plan: Plan, stage: Stage, group: list[Peer], figures: dict, s
 
 
 def _measure_scenario(plan: Plan, stage: Stage, contestants: list[Running], scenario: Scenario) -> list[dict]:
-    path = scenario.paths[0]
+    path = scenario.load.paths[0]
     for running in contestants:
-        exchange.check(running.peer.name, running.port(scenario), path, origin.BODIES[path], scenario.encrypted())
-    jars = [running.port(scenario) for running in contestants if isinstance(running.peer, Scrimp)]
+        target = running.target(scenario)
+        exchange.check(running.peer.name, target.port, path, origin.BODIES[path], target.encrypted)
+    jars = [running.target(scenario) for running in contestants if isinstance(running.peer, Scrimp)]
     training = scenario.training_seconds if plan.training_seconds is None else plan.training_seconds
     if jars and training:
         stage.load.send_or_fail(scenario, jars * _TRAINING_LOAD, training)
     # This opens the connections to the origin, and lets the compilers finish.
-    stage.load.send_or_fail(scenario, [running.port(scenario) for running in contestants], plan.seconds if jars else 1)
+    stage.load.send_or_fail(
+        scenario, [running.target(scenario) for running in contestants], plan.seconds if jars else 1
+    )
     return take_windows(plan, lambda turn: take_window(stage, contestants, scenario, plan.seconds, turn))
 
 
@@ -124,28 +125,6 @@ def take_windows(plan: Plan, take: Callable[[int], dict], clock: Callable[[], fl
     """
     windows = [take(turn) for turn in range(plan.windows)]
     deadline, turn = clock() + FURTHER_SECONDS, plan.windows
-    while plan.too_costly(windows) and not any(windows[0]["errors"].values()) and clock() < deadline:
+    while plan.too_costly(windows) and not windows[0]["problems"] and clock() < deadline:
         windows, turn = [*windows[1:], take(turn)], turn + 1
     return windows
-
-
-def take_window(stage: Stage, contestants: list[Running], scenario: Scenario, seconds: int, turn: int) -> dict:
-    """Loads all contestants at once. In each turn, the load of another contestant begins first."""
-    first = turn % len(contestants)
-    order = contestants[first:] + contestants[:first]
-    sessions = [procfs.session(running.process.pid) for running in order]
-    before, began = [procfs.cpu_seconds(session) for session in sessions], time.monotonic()
-    failed = stage.load.send(scenario, [running.port(scenario) for running in order], seconds)
-    # The last visitor leaves early, and the idle time until the end of the window counts too.
-    time.sleep(max(0, began + seconds - time.monotonic()))
-    for running in order:
-        if running.process.ended():
-            raise Failure(f"{running.peer.name} ended in the scenario {scenario.name}: {running.process.last_words()}")
-    used = [procfs.cpu_seconds(session) - earlier for session, earlier in zip(sessions, before)]
-    names = [running.peer.name for running in order]
-    return {
-        "unit": contestants[0].peer.name,
-        "us": {name: 1e6 * cpu / (scenario.rate() * seconds) for name, cpu in zip(names, used)},
-        "errors": dict(zip(names, failed)),
-        "busy": sum(used) / (time.monotonic() - began),
-    }

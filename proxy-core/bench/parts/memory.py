@@ -15,6 +15,7 @@ from pathlib import Path
 from figures.report import markdown, memory_cell, title
 from harness import cgroup, exchange, peers
 from harness.failure import Failure
+from harness.generator import Target
 from harness.peers import Native, Ours
 from harness.process import Process
 from harness.procfs import megabytes
@@ -34,12 +35,8 @@ def _start(stack: ExitStack, stage: Stage, ours: Ours, role: str, configuration:
     file = home / "scrimp.json"
     common = {"bind-address": "127.0.0.1", "admin-address": "127.0.0.1:0", "resolver": "dummy"}
     file.write_text(json.dumps(common | configuration))
-    if isinstance(ours, Native):
-        command, mapped = [str(ours.executable)], [ours.executable]
-    else:
-        options = [*peers.packaged_options(ours.java, ours.jar, role, file, ours.archives), *ours.options.split()]
-        command, mapped = [ours.java, *options, "-jar", str(ours.jar)], [ours.jar, *ours.archives.glob("*.jsa")]
-    command += [role, "-c", str(file)]
+    command = [*ours.program(role, file), role, "-c", str(file)]
+    mapped = [ours.executable] if isinstance(ours, Native) else [ours.jar, *ours.archives.glob("*.jsa")]
     if group:
         for cached in mapped:
             cgroup.evict(cached)
@@ -126,14 +123,14 @@ def _measure(stack: ExitStack, stage: Stage, ours: Ours) -> dict[str, str]:
         f"Idle load balancer with {_APPLICATIONS} applications and HTTPS": memory_cell(*megabytes(balancer.pid)),
     }
     with _peaks(lambda: megabytes(balancer.pid)) as site:
-        stage.load.send_or_fail(BY_NAME["site"], [port], 5)
+        stage.load.send_or_fail(BY_NAME["site"], [Target(port, HOST, True)], 5)
     with (
         _peaks(lambda: (*megabytes(balancer.pid), _queued_megabytes(port, origin_port))) as flood,
         ExitStack() as clients,
     ):
         _hold(clients, port, "/small", _IDLE_CONNECTIONS)
         _hold(clients, port, "/1m", _SLOW_DOWNLOADS)
-        stage.load.h2load(BY_NAME["h2"], port, 100, ["--clients=64", "--duration=3"], 3)
+        stage.load.h2load(BY_NAME["h2"].load, Target(port, HOST, True), 100, ["--clients=64", "--duration=3"], 3)
     if balancer.ended() or re.search("OutOf(Direct)?MemoryError", balancer.log.read_text("utf-8", "replace")):
         raise Failure(f"{ours.name} ran out of memory or ended under the floods: {balancer.last_words()}")
     exchange.await_answer(ours.name, balancer, plain)

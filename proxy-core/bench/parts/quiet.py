@@ -9,7 +9,7 @@ from harness.failure import Failure
 from harness.peers import Ours, Peer, Scrimp
 from harness.scenarios import BY_NAME
 from harness.stage import Stage, isolate_network
-from parts import cpu
+from harness.window import take_window
 
 _WARM_WINDOWS = 2
 _TRAINING_LOAD = 3
@@ -31,15 +31,15 @@ def measure(peers: list[Peer], windows: int, seconds: int, warmup_seconds: int, 
             everyone.append(running)
             if isinstance(peer, Ours):
                 exchange.await_ready(peer.name, running.process, running.site.admin_port)
-        taken = [cpu.take_window(stage, everyone, scenario, seconds, turn) for turn in range(windows)]
+        taken = [take_window(stage, everyone, scenario, seconds, turn) for turn in range(windows)]
         memory = {running.peer.name: procfs.megabytes(running.process.pid) for running in everyone}
         say("quiet: warming up the jars")
-        jars = [running.port(scenario) for running in everyone if isinstance(running.peer, Scrimp)]
+        jars = [running.target(scenario) for running in everyone if isinstance(running.peer, Scrimp)]
         stage.load.send_or_fail(BY_NAME["site"], jars * _TRAINING_LOAD, warmup_seconds)
-        warm = [cpu.take_window(stage, everyone, scenario, seconds, turn) for turn in range(_WARM_WINDOWS)]
+        warm = [take_window(stage, everyone, scenario, seconds, turn) for turn in range(_WARM_WINDOWS)]
         # The responses are checked last, because these requests would warm the proxies up.
         for running in everyone:
-            exchange.check(running.peer.name, running.port(scenario), "/small", origin.SMALL, True)
-            if report.errors(taken + warm, running.peer.name):
+            exchange.check(running.peer.name, running.site.https_port, "/small", origin.SMALL, True)
+            if report.problem(taken + warm, running.peer.name):
                 raise Failure(f"requests to {running.peer.name} failed")
     return {"seconds": seconds, "start": start, "windows": taken, "warm": warm, "memory": memory}

@@ -12,7 +12,7 @@ from harness import procfs, tools
 from harness.failure import Failure
 from harness.peers import Peer
 from harness.scenarios import Scenario
-from harness.stage import Running, Stage
+from harness.stage import Running, Stage, isolate_network, takes_part
 
 _SECONDS = 5
 # What is rarer than once in so many requests belongs to the connections, not to the requests.
@@ -22,12 +22,13 @@ _ATTACH_SECONDS = 10
 
 def count(peers: list[Peer], scenarios: list[Scenario], say) -> None:
     strace = tools.path_of("strace")
+    isolate_network()
     with ExitStack() as stack:
         stage = Stage(stack)
         everyone = [stage.start(peer, scenarios) for peer in peers]
         for scenario in scenarios:
-            for running in (running for running in everyone if scenario.protocol in running.peer.protocols):
-                requests, calls = scenario.rate() * _SECONDS, _trace(strace, stage, running, scenario)
+            for running in (running for running in everyone if takes_part(running.peer, scenario)):
+                requests, calls = scenario.load.count(_SECONDS), _trace(strace, stage, running, scenario)
                 each = sum(calls.values()) / requests
                 say(f"\n{running.peer.name}, {scenario.title}: {each:.2f} a request of {requests:,}")
                 for name, times in sorted(calls.items(), key=lambda call: -call[1]):
@@ -36,9 +37,10 @@ def count(peers: list[Peer], scenarios: list[Scenario], say) -> None:
 
 
 def _trace(strace: str, stage: Stage, running: Running, scenario: Scenario) -> dict[str, int]:
+    stage.prepare(running, scenario)
     # This load warms the proxy up, and shows which thread forwards.
     before = procfs.working(running.process.pid)
-    stage.load.send_or_fail(scenario, [running.port(scenario)], _SECONDS)
+    stage.load.send_or_fail(scenario, [running.target(scenario)], _SECONDS)
     after = procfs.working(running.process.pid)
     busiest = max(after, key=lambda thread: after[thread] - before.get(thread, 0))
     directory: Path = running.site.directory
@@ -49,7 +51,7 @@ def _trace(strace: str, stage: Stage, running: Running, scenario: Scenario) -> d
         tracer = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
     try:
         _await_attached(tracer, messages)
-        if any(stage.load.send(scenario, [running.port(scenario)], _SECONDS)):
+        if stage.load.send(scenario, [running.target(scenario)], _SECONDS)[0].problem:
             raise Failure(f"requests to {running.peer.name} failed under strace")
     finally:
         if tracer.poll() is None:

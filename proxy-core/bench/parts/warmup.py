@@ -55,7 +55,9 @@ def _latencies(stage: Stage, peer: Peer, seconds: int, ready: bool) -> list[floa
     with ThreadPoolExecutor(count) as threads:
         for number in range(count):
             time.sleep(max(0, began + number / _VISITORS_A_SECOND - time.monotonic()))
-            streams = site.clients[number % len(site.clients)].streams
-            visits.append(threads.submit(stage.load.visit, site, running.port(site), _REQUESTS_A_VISITOR, streams))
+            streams = site.load.clients[number % len(site.load.clients)].streams
+            visits.append(
+                threads.submit(stage.load.visit, site.load, running.target(site), _REQUESTS_A_VISITOR, streams)
+            )
     running.process.stop()
     return [latency for visit in visits for latency in visit.result()]
