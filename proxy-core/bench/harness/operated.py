@@ -1,6 +1,7 @@
 """A proxy with many applications, and what an operator does to it."""
 
 import os
+import re
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -17,6 +18,7 @@ from harness.stage import Stage
 _POLL_SECONDS = 0.05
 CACHED = "app2"
 _DEPLOYED = "app1"
+_APPLIED = "app3"
 
 
 @dataclass(frozen=True)
@@ -71,40 +73,38 @@ class Operated:
 
         exchange.await_true(self.peer.name, self.process, f"serve {application.name}", is_served, _POLL_SECONDS)
 
-    def _new_application(self) -> Feature:
+    def add(self) -> Done:
         new = Feature(f"app{len(self.site.features)}", self.site.endpoints[0])
         self.site = replace(self.site, features=(*self.site.features, new))
-        return new
-
-    def add(self) -> Done:
-        new = self._new_application()
         return self._change(new, "add", f"{new.name}={_port(new)}@{self.site.https_port},{new.domain}")
 
     def deploy(self) -> Done:
-        """Moves an application to the origin's other port."""
-        old = next(one for one in self.site.features if one.name == _DEPLOYED)
+        moved = self._move(_DEPLOYED)
+        return self._change(moved, "deploy", moved.name, "--to", _port(moved))
+
+    def _move(self, name: str) -> Feature:
+        """Gives an application the origin's other port, without telling the proxy."""
+        old = self._application(name)
         new = replace(old, endpoint=next(other for other in self.site.endpoints if other != old.endpoint))
         self.site = replace(self.site, features=tuple(new if one is old else one for one in self.site.features))
-        return self._change(new, "deploy", new.name, "--to", _port(new))
+        return new
+
+    def _application(self, name: str) -> Feature:
+        return next(one for one in self.site.features if one.name == name)
 
     def _change(self, application: Feature, *words: str) -> Done:
         done = self.scrimp(*words) if isinstance(self.peer, Ours) else self.reload()
         self.await_served(application)
         return done
 
-    def apply(self) -> Done:
-        """Applies the exported settings, with one more application. They must have been prepared."""
-        done = self.scrimp("config", "apply", str(self._exported), "--yes")
-        self.await_served(self.site.features[-1])
-        return done
-
     def prepare_apply(self) -> None:
-        new = self._new_application()
-        heading, exported = "application-files:\n", self.scrimp("config", "export").output
-        entry = (
-            f"  {new.name}.yaml: {{port: {_port(new)}, domains: {new.domain}, listen-port: {self.site.https_port}}}\n"
-        )
-        self._exported.write_text(exported.replace(heading, heading + entry))
+        """Exports the settings, and changes the port of one application in that file."""
+        port = rf"(?ms)(^  {_APPLIED}\.yaml:$.*?^    port: )\S+"
+        exported = self.scrimp("config", "export").output
+        self._exported.write_text(re.sub(port, rf"\g<1>{_port(self._move(_APPLIED))}", exported, count=1))
+
+    def apply(self) -> Done:
+        return self._change(self._application(_APPLIED), "config", "apply", str(self._exported), "--yes")
 
     @property
     def _exported(self) -> Path:

@@ -47,6 +47,7 @@ def _backup(proxy: Operated) -> Done:
 
 PEERS = ("nginx", "caddy", "traefik")
 START = Operation("start", "Start, until the last one answers", Operated.start, PEERS, Operated.stop, settle_seconds=0)
+ADD = Operation("add", "Add one, until it answers", Operated.add, PEERS, settle_seconds=1)
 # Exit code 1 means that there is a problem to report, such as a domain that does not resolve.
 _REPORTS = (0, 1)
 
@@ -55,7 +56,7 @@ OPERATIONS = [
     START,
     Operation("idle", "Three idle seconds", lambda proxy: Done(), PEERS, settle_seconds=3),
     Operation("memory", "Resident MB (of which anonymous)", None, PEERS),
-    Operation("add", "Add one, until it answers", Operated.add, PEERS, settle_seconds=1),
+    ADD,
     Operation("reload", "Reload", Operated.reload, ("nginx", "caddy"), settle_seconds=1),
     Operation("deploy", "Deploy one to another port, until it answers there", Operated.deploy, PEERS, settle_seconds=1),
     Operation("status", "`scrimp status`", lambda proxy: proxy.scrimp("status", expected="app", exit_codes=_REPORTS)),
@@ -65,7 +66,7 @@ OPERATIONS = [
     Operation("doctor", "`scrimp doctor`", lambda proxy: proxy.scrimp("doctor", exit_codes=_REPORTS), once=True),
     _command("validate", "config validate", ""),
     _command("export", "config export", "app0.yaml"),
-    Operation("apply", "`scrimp config apply` of one more", Operated.apply, (), Operated.prepare_apply, 1),
+    Operation("apply", "`scrimp config apply` of one change", Operated.apply, (), Operated.prepare_apply, 1),
     _command("events", "events", ""),
     _call("metrics", "/metrics", ("caddy", "traefik")),
     _call("api-overview", "/api/v1/overview", ("traefik",), "/api/http/routers?per_page=2000"),

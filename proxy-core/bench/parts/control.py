@@ -16,7 +16,7 @@ from harness import exchange, procfs
 from harness.failure import Failure
 from harness.installation import Installation
 from harness.operated import Operated
-from harness.operations import OPERATIONS, START, Operation
+from harness.operations import ADD, OPERATIONS, START, Operation
 from harness.peers import Ours, Peer, Scrimp
 from harness.scenarios import Job
 from harness.stage import Stage, isolate_network
@@ -70,7 +70,9 @@ def measure(
             threads = stack.enter_context(ThreadPoolExecutor(len(peers)))
             stage = Stage(stack)
             needed = [peer for peer in peers if any(_can_do(peer, operation) for operation in operations)]
-            everyone = [Operated(stage, peer, size, installations.get(peer.name)) for peer in needed]
+            # The added ones are among the size, because Scrimp LB reads at most 1,000 application files.
+            initial = max(size - rounds, _BUSY_APPLICATIONS) if ADD in operations else size
+            everyone = [Operated(stage, peer, initial, installations.get(peer.name)) for peer in needed]
             session = _Session(stage, everyone, threads, size)
             start = session.start(rounds if START in operations else 1, warmup_seconds)
             for operation in operations:
