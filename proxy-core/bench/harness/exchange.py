@@ -67,6 +67,14 @@ def await_true(name: str, process: Process, what: str, done: Callable[[], bool],
     raise Failure(f"{name} did not {what} within {START_SECONDS} s: {process.last_words()}")
 
 
+def await_started(name: str, process: Process) -> None:
+    """Waits until Scrimp LB has finished its start.
+
+    /readyz cannot tell this if several run at once, because only two of them get a default port, such as 443 or 8443.
+    """
+    await_true(name, process, "finish its start", lambda: b"load balancer ready" in process.log.read_bytes(), 0.1)
+
+
 def await_ready(name: str, process: Process, admin_port: int) -> None:
     """Waits until Scrimp LB asks for clients."""
     await_answer(name, process, admin_port, "/readyz", "localhost")

@@ -55,6 +55,7 @@ class Operated:
         return Target(self.site.https_port, application.domain, encrypted=True)
 
     def start(self) -> Done:
+        (self.site.directory / "log").unlink(missing_ok=True)  # It tells of the previous start.
         self._process = self._stage.launch(self.site.directory, self._command, self._variables)
         self.await_served(self.site.features[-1])
         return Done()

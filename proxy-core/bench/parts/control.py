@@ -105,7 +105,7 @@ class _Session:
 
         def visit(proxy: Operated) -> None:
             if isinstance(proxy.peer, Ours):
-                exchange.await_ready(proxy.peer.name, proxy.process, proxy.site.admin_port)
+                exchange.await_started(proxy.peer.name, proxy.process)
             for application in proxy.site.features:
                 proxy.await_served(application)
 

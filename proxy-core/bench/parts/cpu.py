@@ -69,7 +69,7 @@ def _measure_group(plan: Plan, stage: Stage, group: list[Peer], figures: dict, s
     jars = [running for running in everyone if isinstance(running.peer, Scrimp)]
     for running in everyone:
         if isinstance(running.peer, Ours):
-            exchange.await_ready(running.peer.name, running.process, running.site.admin_port)
+            exchange.await_started(running.peer.name, running.process)
 
     def note_memory(moment: str) -> None:
         for running in everyone:

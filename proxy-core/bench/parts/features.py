@@ -81,7 +81,7 @@ class _Cast:
         try:
             running = self._stage.start(peer, [*_WARMUP, *self._scenarios])
             if isinstance(peer, Ours):
-                exchange.await_ready(peer.name, running.process, running.site.admin_port)
+                exchange.await_started(peer.name, running.process)
         except Failure as failure:
             self._unstartable[peer.name] = str(failure)
             raise

@@ -30,7 +30,7 @@ def measure(peers: list[Peer], windows: int, seconds: int, warmup_seconds: int, 
             start[peer.name] = procfs.cpu_seconds(procfs.session(running.process.pid))
             everyone.append(running)
             if isinstance(peer, Ours):
-                exchange.await_ready(peer.name, running.process, running.site.admin_port)
+                exchange.await_started(peer.name, running.process)
         taken = [take_window(stage, everyone, scenario, seconds, turn) for turn in range(windows)]
         memory = {running.peer.name: procfs.megabytes(running.process.pid) for running in everyone}
         say("quiet: warming up the jars")

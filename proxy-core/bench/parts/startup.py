@@ -2,7 +2,6 @@
 
 import json
 import tempfile
-import time
 from collections import defaultdict
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
@@ -11,7 +10,6 @@ from pathlib import Path
 
 from figures.report import markdown, spread
 from harness import exchange, machine, origin, peers, procfs
-from harness.failure import Failure
 from harness.installation import Installation
 from harness.process import Process
 from harness.scenarios import HOST
@@ -54,12 +52,7 @@ class _Contestant:
         exchange.await_answer("Scrimp LB", process, self._port)
         row = "Start until the first answer" + ("" if packaged else ", plain `java -jar`")
         self.seconds[row].append(procfs.lifetime_seconds(process.pid))
-        # /readyz cannot be used here, because only one of the processes gets the default HTTP port.
-        deadline = time.monotonic() + exchange.START_SECONDS
-        while "load balancer ready" not in log.read_text():
-            if process.ended() or time.monotonic() > deadline:
-                raise Failure(f"Scrimp LB did not finish starting: {process.last_words()}")
-            time.sleep(0.1)
+        exchange.await_started("Scrimp LB", process)
 
     def stop(self) -> None:
         if self._process:
