@@ -13,8 +13,10 @@ public interface TunnelPort {
     /**
      * Starts accepting tunnels on a load balancer.
      *
-     * <p>Each tunnel is passed to {@code taker} as a channel of this member's {@link ClusterSockets} that has only a TLS handler, is not reading, and is
-     * not registered with an event loop. The handshake proves only who the peer is. It does not prove that the peer is
+     * <p>Each tunnel is passed to {@code taker} as a channel of this member's {@link ClusterSockets} that has
+     * only a TLS handler, is not reading, and is not registered with an event loop.
+     *
+     * <p>The handshake proves only who the peer is. It does not prove that the peer is
      * currently a cluster member, or that its token is still valid.
      *
      * @param taker called with the peer's id (see {@link #holder}) and the channel; must not block

@@ -86,7 +86,10 @@ final class Connector {
     private void dialFailed(
             InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {
         ConnectionWriter.Waiting last = failed.writer().lastOfSeveral();
-        failed.fail(DialResult.unreachable(cause));
+        failed.fail(DialResult.of(
+                sockets.isRefusal().test(cause)
+                        ? DialResult.Outcome.CONNECTION_REFUSED
+                        : DialResult.Outcome.NO_ANSWER));
         connections.closed(failed);
         boolean waited = clock.getAsLong() - failed.createdNanos() > WAITED_NANOS;
         if (waited && last != null && dial.connection == null && !connections.closing()) {

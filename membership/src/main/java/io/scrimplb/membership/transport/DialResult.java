@@ -1,8 +1,5 @@
 package io.scrimplb.membership.transport;
 
-import io.netty.channel.ConnectTimeoutException;
-import java.net.ConnectException;
-
 /**
  * Result of the last attempt to connect to an address.
  *
@@ -72,11 +69,5 @@ public record DialResult(Outcome outcome, String detail) {
 
     static DialResult of(Outcome outcome) {
         return new DialResult(outcome, "");
-    }
-
-    /** Returns the result for a failed TCP connection. */
-    static DialResult unreachable(Throwable cause) {
-        boolean refused = cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException);
-        return of(refused ? Outcome.CONNECTION_REFUSED : Outcome.NO_ANSWER);
     }
 }

@@ -106,8 +106,8 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
      * checksums.
      */
     private void checkSegments(@Nullable Throwable failure) {
-        if (failure != null && DatagramBurst.isRefusal(failure)) {
-            log.debug("falling back to sending packets individually: {}", failure.getMessage());
+        if (DatagramBurst.isRefusal(failure)) {
+            log.debug("falling back to sending packets individually: {}", String.valueOf(failure));
             segmenting = false;
         }
     }

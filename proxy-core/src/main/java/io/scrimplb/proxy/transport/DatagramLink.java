@@ -218,7 +218,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter implements 
     }
 
     @Override
-    public void lost(int datagrams, @Nullable Throwable cause) {
+    public void dropped(int datagrams, @Nullable Throwable cause) {
         if (!ended) {
             events.dropped(datagrams);
         }

@@ -30,7 +30,8 @@ final class HubTunnel {
 
     /**
      * A stream on its request's own event loop saves two thread switches for each request. It uses another loop only if
-     * the {@linkplain HubConnection#load load} there is lower by more than this, as it is beside a download.
+     * the {@linkplain HubConnection#load load} there is lower by more than this, for example because the
+     * connection on its own loop carries a download.
      */
     private static final int OTHER_LOOP_LOAD = 8;
 

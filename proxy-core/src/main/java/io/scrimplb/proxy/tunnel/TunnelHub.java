@@ -119,7 +119,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     /** Returns the kind of channel that {@link #accept} takes. */
-    SocketApi socketApi() {
+    public SocketApi socketApi() {
         return api;
     }
 
@@ -141,7 +141,9 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
             if (done.isSuccess()) {
                 registered(arrival);
             } else {
-                log.debug("could not take over a tunnel: {}", done.cause().toString());
+                log.warn(
+                        "could not take over a tunnel from a backend: {}",
+                        done.cause().toString());
                 channel.unsafe().closeForcibly();
                 forget(arrival);
             }

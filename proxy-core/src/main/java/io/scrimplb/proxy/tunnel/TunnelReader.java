@@ -33,8 +33,8 @@ final class TunnelReader {
     /** Receives DATA payloads. */
     interface Receiver {
         /**
-         * @param bytes a buffer that is valid only during the call, from which the receiver may read {@code length}
-         *     bytes
+         * @param bytes a buffer from which the receiver may read {@code length} bytes. It must retain them to use them
+         *     after the call
          * @param ends whether these bytes end the stream
          */
         void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception;

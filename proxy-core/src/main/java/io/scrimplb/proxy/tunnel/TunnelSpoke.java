@@ -53,8 +53,8 @@ public final class TunnelSpoke implements AutoCloseable {
 
     private final long maxStreams;
     private final SpokeTimeouts timeouts;
-    private final EventLoops loops = EventLoops.single(SocketApi.best());
-    private final Loop loop = loops.loops().get(0);
+    private final EventLoops loops;
+    private final Loop loop;
     private final Consumer<Channel> handshake;
     private final Function<TunnelTarget, Destination> destinations;
     private final Map<InetSocketAddress, SpokeTunnel> tunnels = new ConcurrentHashMap<>();
@@ -74,8 +74,9 @@ public final class TunnelSpoke implements AutoCloseable {
      * @param destinations maps a requested target to its local destination, and so defines everything that a tunnel can
      *     reach; must not block
      */
-    public TunnelSpoke(Consumer<Channel> handshake, Function<TunnelTarget, Destination> destinations) {
+    public TunnelSpoke(SocketApi api, Consumer<Channel> handshake, Function<TunnelTarget, Destination> destinations) {
         this(
+                api,
                 handshake,
                 destinations,
                 MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / STREAM_HEAP_BYTES,
@@ -84,10 +85,13 @@ public final class TunnelSpoke implements AutoCloseable {
 
     /** @param maxStreams the stream limit across all tunnels */
     TunnelSpoke(
+            SocketApi api,
             Consumer<Channel> handshake,
             Function<TunnelTarget, Destination> destinations,
             long maxStreams,
             SpokeTimeouts timeouts) {
+        this.loops = EventLoops.single(api);
+        this.loop = loops.loops().get(0);
         this.timeouts = timeouts;
         this.maxStreams = maxStreams;
         this.handshake = handshake;

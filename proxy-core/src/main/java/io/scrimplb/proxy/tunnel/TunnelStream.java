@@ -19,7 +19,7 @@ final class TunnelStream {
     private final StreamChannel channel;
 
     /** The loop that this half is confined to. It changes only before the stream is connected. */
-    private volatile EventLoop tunnels;
+    private volatile EventLoop owner;
 
     /** The underlying HTTP/2 stream, or null while this stream is waiting for a tunnel connection. */
     private volatile @Nullable WireStream wire;
@@ -38,10 +38,10 @@ final class TunnelStream {
     private boolean closed;
     private boolean released;
 
-    /** @param tunnels the tunnel thread */
-    TunnelStream(StreamChannel channel, EventLoop tunnels) {
+    /** @param owner the loop that this half is confined to at first */
+    TunnelStream(StreamChannel channel, EventLoop owner) {
         this.channel = channel;
-        this.tunnels = tunnels;
+        this.owner = owner;
     }
 
     // ---- Called by the channel, on its event loop
@@ -57,7 +57,7 @@ final class TunnelStream {
 
     /** Sends buffers, and takes ownership of them. */
     void write(List<ByteBuf> buffers) {
-        if (tunnels.inEventLoop()) {
+        if (owner.inEventLoop()) {
             send(buffers);
         } else if (!ask(() -> send(buffers))) {
             buffers.forEach(ByteBuf::release);
@@ -171,13 +171,13 @@ final class TunnelStream {
 
     /** Confines this half to another loop, and continues there. The caller must not use the stream afterwards. */
     void moveTo(EventLoop loop, Runnable next) {
-        tunnels = loop;
+        owner = loop;
         ask(next);
     }
 
     /** Runs a task on this half's loop, but never inline. May be called from any thread. */
     void runLater(Runnable task) {
-        Handover.execute(tunnels, () -> ask(task));
+        Handover.execute(owner, () -> ask(task));
     }
 
     boolean isClosed() {
@@ -336,13 +336,13 @@ final class TunnelStream {
     }
 
     private boolean ask(Runnable task) {
-        EventLoop owner = tunnels;
-        if (owner.inEventLoop()) {
+        EventLoop present = owner;
+        if (present.inEventLoop()) {
             task.run();
             return true;
         }
         // Ask again there, because the stream may move meanwhile.
-        return Handover.run(channel.eventLoop(), owner, () -> ask(task));
+        return Handover.run(channel.eventLoop(), present, () -> ask(task));
     }
 
     /**
@@ -350,6 +350,6 @@ final class TunnelStream {
      * during an operation.
      */
     private boolean runOnChannel(Runnable task) {
-        return Handover.run(tunnels, channel.eventLoop(), task);
+        return Handover.run(owner, channel.eventLoop(), task);
     }
 }

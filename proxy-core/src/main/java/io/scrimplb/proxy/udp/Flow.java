@@ -126,7 +126,7 @@ final class Flow implements DatagramBurst.Losses {
     }
 
     @Override
-    public void lost(int datagrams, @Nullable Throwable cause) {
+    public void dropped(int datagrams, @Nullable Throwable cause) {
         for (int i = 0; i < datagrams; i++) {
             port.dropped(DropReason.CONGESTED);
         }

@@ -278,7 +278,7 @@ final class FlowRoute implements DatagramLink.Events {
 
     @Override
     public void dropped(int datagrams) {
-        flow.lost(datagrams, null);
+        flow.dropped(datagrams, null);
     }
 
     void sweep(long nowNanos) {

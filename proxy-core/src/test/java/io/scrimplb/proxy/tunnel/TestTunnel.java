@@ -94,7 +94,7 @@ public final class TestTunnel implements AutoCloseable {
 
     private TunnelSpoke startBackend(
             long maxStreams, InetSocketAddress to, Function<TunnelTarget, Destination> destinations) {
-        TunnelSpoke spoke = new TunnelSpoke(channel -> {}, destinations, maxStreams, NO_TIMEOUTS);
+        TunnelSpoke spoke = new TunnelSpoke(hub.socketApi(), channel -> {}, destinations, maxStreams, NO_TIMEOUTS);
         spokes.add(spoke);
         spoke.follow(Set.of(to));
         return spoke;

@@ -15,6 +15,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.proxy.transport.stream.Http2Frames;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -37,6 +38,7 @@ class TunnelSpokeTest {
                 HttpEndpoint wanted = HttpEndpoint.named("wanted");
                 ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
                 TunnelSpoke spoke = new TunnelSpoke(
+                        SocketApi.best(),
                         channel -> {},
                         asked -> new Destination.Sockets(List.of((asked.port() == 1 ? skipped : wanted).address())),
                         Long.MAX_VALUE,
@@ -60,6 +62,7 @@ class TunnelSpokeTest {
         TunnelTarget last = new TunnelTarget(0, 1);
         try (ServerSocket port = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
                 TunnelSpoke spoke = new TunnelSpoke(
+                        SocketApi.best(),
                         channel -> {},
                         target -> {
                             asked.add(target);

@@ -5,7 +5,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.epoll.EpollDatagramChannel;
 import io.netty.channel.unix.Errors;
 import io.netty.channel.unix.SegmentedDatagramPacket;
@@ -27,7 +26,7 @@ public final class DatagramBurst {
     /** Learns about datagrams that were accepted but could not be sent. Called in a later task of the event loop. */
     public interface Losses {
         /** @param cause the kernel's error, or null if the socket was full */
-        void lost(int datagrams, @Nullable Throwable cause);
+        void dropped(int datagrams, @Nullable Throwable cause);
     }
 
     /** The largest datagram that fits into an Ethernet frame. Linux does not fragment the segments of a burst. */
@@ -59,6 +58,10 @@ public final class DatagramBurst {
     /** Like {@link DatagramIo#send}, but a datagram of a burst is copied, and sent when the current read ends. */
     public boolean send(Channel from, ByteBuf datagram, @Nullable InetSocketAddress to, Losses owner)
             throws IOException {
+        if (!SendBuffer.isSent(from)) {
+            // An earlier burst is waiting for room in the socket. Nothing is queued behind it, or overtakes it.
+            return false;
+        }
         int length = datagram.readableBytes();
         boolean continues = from == socket && owner == losses && Objects.equals(to, recipient);
         if (!continues || length == 0 || length > MAX_SEGMENT_BYTES || !canSegment(from)) {
@@ -68,10 +71,11 @@ public final class DatagramBurst {
                 recipient = to;
                 losses = owner;
             }
-            return DatagramIo.send(from, datagram, to);
+            return SendBuffer.isSent(from) && DatagramIo.send(from, datagram, to);
         }
-        if (length > segmentBytes) {
+        if (segments > 0 && length > segmentBytes) {
             flush();
+            return send(from, datagram, to, owner);
         }
         if (collected.capacity() == 0) {
             collected = UnpooledByteBufAllocator.DEFAULT.directBuffer(MAX_SEGMENTS * MAX_SEGMENT_BYTES);
@@ -114,11 +118,10 @@ public final class DatagramBurst {
         InetSocketAddress to = recipient == null ? (InetSocketAddress) from.remoteAddress() : recipient;
         ChannelFuture sent =
                 from.writeAndFlush(new SegmentedDatagramPacket(collected.retainedSlice(), segmentBytes, to));
-        ChannelOutboundBuffer queue = from.unsafe().outboundBuffer();
-        if (!sent.isDone() && queue != null) {
-            // The socket is full. Datagrams are never queued, and the buffer is about to be reused.
-            queue.remove();
-            report(from, segments, null);
+        if (!sent.isDone()) {
+            // The socket is full, so Netty keeps the buffer until there is room.
+            collected.release();
+            collected = Unpooled.EMPTY_BUFFER;
         } else if (isRefusal(sent.cause())) {
             from.attr(SENDS_SINGLY).set(true);
             return false;
@@ -144,7 +147,7 @@ public final class DatagramBurst {
     /** Reports later, because the owner may react by sending or by closing a socket. */
     private void report(Channel from, int datagrams, @Nullable Throwable cause) {
         Losses owner = Objects.requireNonNull(losses);
-        from.eventLoop().execute(() -> owner.lost(datagrams, cause));
+        from.eventLoop().execute(() -> owner.dropped(datagrams, cause));
     }
 
     void beginRead() {

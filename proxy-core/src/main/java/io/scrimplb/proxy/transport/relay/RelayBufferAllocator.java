@@ -80,7 +80,7 @@ final class RelayBufferAllocator implements RecvByteBufAllocator {
                 if (!source.isOpen()) {
                     // The channel was closed during move(). Skip the read, because the file descriptor may already
                     // belong to another channel.
-                    throw SplicedDirection.NOTHING_READ;
+                    throw SplicedDirection.SKIP_READ;
                 }
                 if (!direction.waiting()) {
                     return alloc.directBuffer(REST_BYTES);

@@ -254,7 +254,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        if (cause != SplicedDirection.NOTHING_READ) {
+        if (cause != SplicedDirection.SKIP_READ) {
             fail();
         }
     }

@@ -26,7 +26,7 @@ final class SplicedDirection {
      * Thrown to make Netty skip the socket read that it is about to perform. It does not indicate an error, and has no
      * stack trace.
      */
-    static final RuntimeException NOTHING_READ = new NothingRead();
+    static final RuntimeException SKIP_READ = new SkipRead();
 
     /** Bytes that one call may move before other channels of the loop get their turn. */
     private static final int TURN_BYTES = 1 << 20;
@@ -80,7 +80,7 @@ final class SplicedDirection {
      * ordinary read, because splicing does not detect EOF.
      *
      * @throws UncheckedIOException if the source has failed
-     * @throws RuntimeException {@link #NOTHING_READ} if data was moved, so that the ordinary read must be skipped
+     * @throws RuntimeException {@link #SKIP_READ} if data was moved, so that the ordinary read must be skipped
      */
     void move() {
         if (waiting) {
@@ -99,7 +99,7 @@ final class SplicedDirection {
             owner.spliced(filled);
             if (!DirectSocket.canWrite(target) || !pipe.offerTo(target.fd())) {
                 await();
-                throw NOTHING_READ;
+                throw SKIP_READ;
             }
         }
         quietSweeps = 0;
@@ -108,7 +108,7 @@ final class SplicedDirection {
             owner.stopSplicing();
         }
         if (moved > 0) {
-            throw NOTHING_READ;
+            throw SKIP_READ;
         }
     }
 
@@ -214,11 +214,11 @@ final class SplicedDirection {
         }
     }
 
-    private static final class NothingRead extends RuntimeException {
+    private static final class SkipRead extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        NothingRead() {
-            super("nothing was read", null, false, false);
+        SkipRead() {
+            super("skip this read", null, false, false);
         }
     }
 }

@@ -45,6 +45,9 @@ final class DatagramBurstTest {
     private final Random random = new Random(139);
     private final List<DatagramSocket> recipients = new ArrayList<>();
 
+    /** Makes writes wait in Netty, as a full socket does. A socket on loopback never fills up. */
+    private volatile boolean full;
+
     private record Datagram(DatagramSocket to, byte[] bytes) {}
 
     @BeforeEach
@@ -55,6 +58,13 @@ final class DatagramBurstTest {
             public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
                 combinedWrites.incrementAndGet();
                 var unused = ctx.write(message, promise);
+            }
+
+            @Override
+            public void flush(ChannelHandlerContext ctx) {
+                if (!full) {
+                    ctx.flush();
+                }
             }
         });
         loop.executor().register(socket).syncUninterruptibly();
@@ -86,6 +96,10 @@ final class DatagramBurstTest {
 
     /** Sends the datagrams as if they had arrived together. */
     private void forward(List<Datagram> datagrams) throws Exception {
+        forward(datagrams, true);
+    }
+
+    private void forward(List<Datagram> datagrams, boolean accepted) throws Exception {
         loop.executor()
                 .submit(() -> {
                     DatagramBurst burst = loop.datagrams().burst();
@@ -95,7 +109,7 @@ final class DatagramBurstTest {
                                 .writeBytes(datagram.bytes());
                         var to = socket.remoteAddress() == null ? datagram.to().getLocalSocketAddress() : null;
                         assertThat(burst.send(socket, bytes, (InetSocketAddress) to, losses))
-                                .isTrue();
+                                .isEqualTo(accepted);
                         bytes.release();
                     }
                     burst.endRead();
@@ -155,6 +169,23 @@ final class DatagramBurstTest {
         }
 
         assertThat(combinedWrites).as("attempts").hasValue(1);
+    }
+
+    @Test
+    void aFullSocketKeepsOneBurstAndRecovers() throws Exception {
+        DatagramSocket to = recipient();
+        List<Datagram> waiting = equalDatagrams(to, 5);
+        full = true;
+        forward(waiting);
+        forward(equalDatagrams(to, 5), false);
+
+        full = false;
+        socket.flush();
+        List<Datagram> later = equalDatagrams(to, 5);
+        forward(later);
+
+        assertArrived(waiting);
+        assertArrived(later);
     }
 
     @Test

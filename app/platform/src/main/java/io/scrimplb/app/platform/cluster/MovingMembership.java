@@ -16,6 +16,7 @@ import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.seed.SeedProvider;
 import java.net.InetAddress;
@@ -100,7 +101,7 @@ public final class MovingMembership implements Membership {
         SocketApi api = config.loadBalancer().socketApi();
         ClusterSockets sockets = api == SocketApi.NIO
                 ? ClusterSockets.nio()
-                : new ClusterSockets(api.ioHandlers(), api::newServer, api::client);
+                : new ClusterSockets(api.ioHandlers(), api::newServer, api::client, ConnectFailures::isRefused);
         ClusterSetup.Started first = ClusterSetup.join(
                 identity,
                 Role.LOAD_BALANCER,

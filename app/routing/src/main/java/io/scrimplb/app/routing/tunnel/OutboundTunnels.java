@@ -13,6 +13,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelPort;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.h1.ResponderListener;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TunnelSpoke;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
@@ -67,17 +68,18 @@ public final class OutboundTunnels implements AutoCloseable {
      */
     public OutboundTunnels(
             TunnelPort port,
+            SocketApi api,
             Function<TunnelTarget, Destination> destinations,
             Supplier<Optional<InetSocketAddress>> admin) {
         this.port = port;
-        this.spoke = new TunnelSpoke(port::secure, destinations);
+        this.spoke = new TunnelSpoke(api, port::secure, destinations);
         spoke.refuseEndpoints(AdminServer.endpointsAt(admin));
     }
 
     /** Creates the tunnels of a backend, which lead to its applications. */
     public OutboundTunnels(TunnelPort port, ApplicationAddresses applications) {
         this.port = port;
-        this.spoke = new TunnelSpoke(port::secure, asked -> destination(asked, applications));
+        this.spoke = new TunnelSpoke(SocketApi.best(), port::secure, asked -> destination(asked, applications));
         spoke.refuseEndpoints(AdminServer.endpointsAt(applications::admin));
         spoke.loops().dialer().addLocalEndpoints(applications);
     }

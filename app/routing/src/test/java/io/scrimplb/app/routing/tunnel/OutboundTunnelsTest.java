@@ -10,6 +10,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelPort;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.proxy.tunnel.Destination;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,7 +49,8 @@ final class OutboundTunnelsTest {
     @Test
     void aLoadBalancerThatLeftIsStillDialledButIsNoProblem() throws IOException {
         try (ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-                OutboundTunnels tunnels = new OutboundTunnels(PLAIN, asked -> Destination.NONE, Optional::empty)) {
+                OutboundTunnels tunnels =
+                        new OutboundTunnels(PLAIN, SocketApi.best(), asked -> Destination.NONE, Optional::empty)) {
             port.setSoTimeout(PATIENCE_MILLIS);
             Member lb = new Member("lb", "lb", Role.LOAD_BALANCER, (InetSocketAddress) port.getLocalSocketAddress());
             Instant before = Instant.now();

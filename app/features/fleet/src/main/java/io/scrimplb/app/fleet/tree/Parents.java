@@ -228,7 +228,9 @@ public final class Parents implements Feature {
         renewal = CredentialRenewal.ofBackend(identity);
         renewal.start(joined);
         if (config.tunnel() != TunnelMode.OFF) {
-            tunnels = joined.tunnels().map(port -> new OutboundTunnels(port, proxy::fromParent, Optional::empty));
+            tunnels = joined.tunnels()
+                    .map(port ->
+                            new OutboundTunnels(port, proxy.tunnels().socketApi(), proxy::fromParent, Optional::empty));
             connectTunnels();
         }
         var unused = started.bound()
