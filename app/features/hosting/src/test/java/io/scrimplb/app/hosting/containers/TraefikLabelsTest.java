@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -147,6 +148,27 @@ final class TraefikLabelsTest {
     void theHttpsRouterOfAPairDecides(String labels) {
         run("web", USER + LAN + "R.a.tls=true M.r.redirectscheme.scheme=https " + labels);
         assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @Test
+    void eachOfEightyRoutersKeepsItsOwnProtection() {
+        StringBuilder labels = new StringBuilder(LAN);
+        Set<String> restricted = new TreeSet<>();
+        Set<String> open = new TreeSet<>();
+        for (int i = 0; i < 80; i++) {
+            labels.append("R.r%d.rule=Host(`s%d.test`) ".formatted(i, i));
+            if (i % 2 == 0) {
+                labels.append("R.r%d.middlewares=m ".formatted(i));
+            }
+            (i % 2 == 0 ? restricted : open).add("s%d.test/".formatted(i));
+        }
+
+        run("web", labels.toString());
+
+        assertThat(routes())
+                .containsExactlyInAnyOrder(
+                        "web: " + String.join(", ", restricted) + " (only from 10.0.0.0/8)",
+                        "web: " + String.join(", ", open) + " (open to everybody)");
     }
 
     @Test
