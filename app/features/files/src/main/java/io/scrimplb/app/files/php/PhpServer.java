@@ -63,7 +63,10 @@ public final class PhpServer {
 
     private static final int MAX_LINE_CHARS = 1_000;
 
-    /** The first read takes a typical page whole. Each read is delivered before the next, so a fast client causes no pause. */
+    /**
+     * The first read takes a typical page whole. Each read is delivered before the next, so that the spool of a fast client
+     * never fills up and stops the reading.
+     */
     private static final RecvByteBufAllocator READS =
             new AdaptiveRecvByteBufAllocator(2048, 32 * 1024, Spool.MEMORY_BYTES).maxMessagesPerRead(1);
 

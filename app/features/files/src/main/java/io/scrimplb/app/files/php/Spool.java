@@ -82,6 +82,7 @@ final class Spool {
      * @param followingBytes roughly how much the caller is about to add, so that one buffer can take all of it
      */
     void add(ByteBuf data, int followingBytes) {
+        // The memory buffer grows with what is already on disk, so only a body that has proved large gets a large one.
         maxTailBytes = temporary.isMemoryScarce()
                 ? SCARCE_BYTES
                 : (int) Math.max(MEMORY_BYTES, Math.min(writePosition / 2, diskBytes()));

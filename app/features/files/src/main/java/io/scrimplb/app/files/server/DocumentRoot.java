@@ -79,7 +79,7 @@ final class DocumentRoot {
      */
     private final Path base;
 
-    /** A request is first checked and then looked up, and both steps use one walk. */
+    /** Remembers the last walk, because a request's path is first checked and then looked up. */
     private @Nullable Walk lastWalk;
 
     /**

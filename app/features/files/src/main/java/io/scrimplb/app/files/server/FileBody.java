@@ -38,7 +38,7 @@ final class FileBody implements Body {
     /** How much to load next, which follows the client's speed. It is 0 once loading has proved to be of no use. */
     private int loadBytes = 4 * MIN_LOAD_BYTES;
 
-    private boolean hasLoaded;
+    private boolean knowsFileSystem;
 
     /** @param isCacheable tells whether the file is {@linkplain PageCache#covers covered} by the page cache; may block */
     FileBody(FileChannel file, List<Part> parts, BooleanSupplier isCacheable) {
@@ -95,10 +95,10 @@ final class FileBody implements Body {
     /** Loads the next piece into the page cache, and returns its length. If that is 0, use {@link #read}. Blocks. */
     int load() throws IOException {
         int length = (int) Math.min(loadBytes, remainingBytes - 1);
-        int loaded = hasLoaded || isCacheable.getAsBoolean()
+        int loaded = knowsFileSystem || isCacheable.getAsBoolean()
                 ? PageCache.load(file, parts.getFirst().position(), length)
                 : 0;
-        hasLoaded = true;
+        knowsFileSystem = true;
         if (loaded == 0) {
             loadBytes = 0;
         }

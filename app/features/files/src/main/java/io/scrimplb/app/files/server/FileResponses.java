@@ -2,7 +2,6 @@ package io.scrimplb.app.files.server;
 
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
-import io.scrimplb.proxy.compress.CompressedCopies;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.AcceptEncoding;
 import io.scrimplb.proxy.http.ByteRange;
@@ -56,14 +55,12 @@ final class FileResponses {
         boolean varies = false;
         AcceptEncoding accepted = new AcceptEncoding(String.join(",", request.values("Accept-Encoding")));
         String type = MediaTypes.of(original.name());
-        boolean isText = CompressedCopies.isWorthwhile(type);
         for (LocalContent.Encoding candidate : LocalContent.ENCODINGS) {
             // A copy that the client does not accept matters only for Vary, which keeps a shared cache from giving the
-            // original to everybody. That is worth a lookup only for text.
+            // original to everybody.
             double quality = accepted.weight(candidate.name());
-            Optional<Entry> copy = quality > best || (isText && !varies)
-                    ? root.findFile(original.path() + candidate.suffix())
-                    : Optional.empty();
+            Optional<Entry> copy =
+                    quality > best || !varies ? root.findFile(original.path() + candidate.suffix()) : Optional.empty();
             if (copy.isPresent()
                     && resolver.maySend(copy.get())
                     && modified(copy.get()).plus(STALE).isAfter(modified(original))) {

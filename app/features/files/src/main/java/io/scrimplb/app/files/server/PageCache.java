@@ -45,7 +45,7 @@ final class PageCache {
                     || !device.number().equals(number)
                     || now - device.checkedNanos() > TYPE_LIFETIME_NANOS) {
                 boolean isLocal = LOCAL_TYPES.contains(Files.getFileStore(file).type());
-                device = new Device(number, isLocal && Files.isWritable(NOWHERE), now);
+                device = new Device(number, isLocal, now);
                 lastDevice = device;
             }
             return device.isCovered();
@@ -57,11 +57,18 @@ final class PageCache {
     /**
      * Loads up to {@code length} bytes by sending them to /dev/null, which copies nothing.
      *
-     * @return the number of bytes loaded, which is 0 if the file ends before {@code position}
+     * @return the number of bytes loaded, which is 0 if that is not possible or the file ends before {@code position}
      */
     static int load(FileChannel file, long position, int length) throws IOException {
         long start = System.nanoTime();
-        try (FileChannel nowhere = FileChannel.open(NOWHERE, StandardOpenOption.WRITE)) {
+        FileChannel nowhere;
+        try {
+            nowhere = FileChannel.open(NOWHERE, StandardOpenOption.WRITE);
+        } catch (IOException unavailable) {
+            // A download that has begun must not fail for lack of a file descriptor.
+            return 0;
+        }
+        try (nowhere) {
             int loaded = 0;
             int step;
             do {
