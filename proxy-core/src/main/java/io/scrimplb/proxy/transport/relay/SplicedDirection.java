@@ -6,6 +6,7 @@ import io.netty.util.AbstractReferenceCounted;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.socket.DirectSocket;
 import io.scrimplb.proxy.transport.socket.KernelPipes;
+import io.scrimplb.proxy.transport.socket.KernelSocket;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.WritableByteChannel;
@@ -88,20 +89,7 @@ final class SplicedDirection {
             // half-closed or has failed. Let Netty's normal read handle either event.
             return;
         }
-        int moved = 0;
-        // The poll reports what is left, so a pipe that did not fill up is no reason for another call.
-        for (int filled = FULL_PIPE_BYTES; filled >= FULL_PIPE_BYTES && moved < TURN_BYTES; ) {
-            filled = fill();
-            if (filled == 0) {
-                break;
-            }
-            moved += filled;
-            owner.spliced(filled);
-            if (!DirectSocket.canWrite(target) || !pipe.offerTo(target.fd())) {
-                await();
-                throw SKIP_READ;
-            }
-        }
+        int moved = moveTurn();
         quietSweeps = 0;
         smallTurns = moved < SMALL_TURN_BYTES ? smallTurns + 1 : 0;
         if (smallTurns == SMALL_TURNS) {
@@ -109,6 +97,37 @@ final class SplicedDirection {
         }
         if (moved > 0) {
             throw SKIP_READ;
+        }
+    }
+
+    /** Returns the number of bytes moved. */
+    private int moveTurn() {
+        int moved = 0;
+        boolean corked = false;
+        try {
+            // The poll reports what is left, so a pipe that did not fill up is no reason for another call.
+            for (int filled = FULL_PIPE_BYTES; filled >= FULL_PIPE_BYTES && moved < TURN_BYTES; ) {
+                filled = fill();
+                if (filled == 0) {
+                    break;
+                }
+                if (moved > 0 && !corked) {
+                    // Otherwise, each pipeful would end in a tiny segment of its own.
+                    corked = true;
+                    KernelSocket.setCorked(target, true);
+                }
+                moved += filled;
+                owner.spliced(filled);
+                if (!DirectSocket.canWrite(target) || !pipe.offerTo(target.fd())) {
+                    await();
+                    throw SKIP_READ;
+                }
+            }
+            return moved;
+        } finally {
+            if (corked) {
+                KernelSocket.setCorked(target, false);
+            }
         }
     }
 

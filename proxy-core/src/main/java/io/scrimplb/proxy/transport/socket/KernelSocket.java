@@ -61,6 +61,7 @@ public final class KernelSocket {
 
     private static final int SOL_TCP = 6;
     private static final int TCP_MAXSEG = 2;
+    private static final int TCP_CORK = 3;
     private static final int TCP_WINDOW_CLAMP = 10;
     private static final int TCP_INFO = 11;
     private static final int TCP_NOTSENT_LOWAT = 25;
@@ -94,6 +95,11 @@ public final class KernelSocket {
     /** Lowers the socket's limit on unsent data to {@link #SCARCE_UNSENT_BYTES}, to save memory. */
     public static void minimiseUnsent(Channel channel) {
         set(channel, TCP_NOTSENT_LOWAT, SCARCE_UNSENT_BYTES);
+    }
+
+    /** Sets whether the socket holds back a segment that is not full. Turning this off sends the segment. */
+    public static void setCorked(Channel channel, boolean corked) {
+        set(channel, TCP_CORK, corked ? 1 : 0);
     }
 
     /** Applies {@link #LOOPBACK_SEGMENT_BYTES} to a socket that has not connected yet. */
