@@ -469,7 +469,7 @@ class Http3IT {
 
     /** Sizes are in MB. Of what the limit leaves beside the JVM, an idle process has used 16 for its heap and HTTP/3. */
     @ParameterizedTest
-    @CsvSource({"SMALL, 36, 12, 40", "CONTAINER, 48, 16, 56", "SHIPPED, 84, 38, 88", "WHOLE_CONTAINER, 84, 38, 88"})
+    @CsvSource({"SMALL, 36, 12, 40", "CONTAINER, 48, 16, 56", "SHIPPED, 74, 38, 88", "WHOLE_CONTAINER, 74, 38, 88"})
     @Tag(Part.FLOODS)
     void floodsStayWithinTheMemoryLimitAndClientsByTcpAreServed(MemoryMode mode, int heap, int buffers, long growth)
             throws Exception {
