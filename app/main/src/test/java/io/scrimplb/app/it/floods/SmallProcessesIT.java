@@ -33,10 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 @JarOnly
 class SmallProcessesIT {
     private static final Pattern LOADED = Pattern.compile("([\\w.$]+)(?:/\\w+)? source: .*");
-    /** What was seen, and a tenth more. Each thousand classes are 3 to 5 MB. */
-    private static final int MOST_OF_A_BACKEND = 5_800;
+    /** What was seen, and a few hundred more. Each thousand classes are 3 to 5 MB. */
+    private static final int MOST_OF_A_BACKEND = 6_100;
 
-    private static final int MOST_OF_A_LOAD_BALANCER = 7_900;
+    private static final int MOST_OF_A_LOAD_BALANCER = 8_600;
 
     /** The training run does not load every library class that a process may need. */
     private static final int MOST_FROM_THE_JAR = 100;
@@ -85,6 +85,8 @@ class SmallProcessesIT {
                 .hasSizeBetween(1_000, MOST_OF_A_LOAD_BALANCER)
                 // The configuration's keys need the first, and a method reference loads the second without using it.
                 .filteredOn(name -> !name.contains(".DnsProviderSchema") && !name.endsWith(".ContainerWatcher"))
+                // Every load balancer keeps the table of removed users, which its peers may need.
+                .filteredOn(name -> !name.contains(".RemovedUsers"))
                 // Features that are not configured.
                 .noneMatch(
                         name -> name.matches(

@@ -118,10 +118,12 @@ public final class ClassDataArchive {
         train("-XX:DumpLoadedClassList=" + list);
         // A few classes of the commands extend picocli, whose class files are too old for a dynamic archive. Only Java
         // 17 may have them in this layer: later versions crash when they verify them while writing the other one.
-        // Keep the "@cp" lines of the libraries: without them, 25.0.3 crashes there too.
         boolean withCommands = Runtime.version().feature() == 17;
         List<String> classes = Files.readAllLines(list).stream()
                 .filter(line -> !line.contains(OWN) || (withCommands && line.startsWith(OWN) && line.contains("/cli/")))
+                // An "@cp" line makes Java 25 link its class, and it cannot archive a class as old as picocli's after
+                // that. Keep these lines for the other libraries: without them, 25.0.3 crashes in the other layer.
+                .filter(line -> !line.startsWith("@cp picocli/"))
                 .toList();
         Files.write(list, classes);
         // Use G1, the only garbage collector that can include heap objects in an archive.
