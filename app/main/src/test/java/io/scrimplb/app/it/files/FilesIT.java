@@ -364,6 +364,28 @@ class FilesIT {
         Figures.tell("with " + SLOW_DOWNLOADS + " paused downloads", memory.mostKiB() / 1024 + " MB resident");
     }
 
+    @Test
+    @Tag(Part.FLOODS)
+    void aDownloadGoesOnWhenTheProcessCannotOpenAnotherFile() throws Exception {
+        int size = 32 << 20;
+        files.write("big.png", "x".repeat(size));
+        Site.Balancer balancer = site.balancer(config -> config.putObject("load-balancer-config")
+                .putArray("static-backends")
+                .addObject()
+                .put("name", "web")
+                .put("listen-port", port)
+                .put("files", files.root().toString()));
+        Download download = beginDownloads(1).get(0);
+
+        Process limit =
+                new ProcessBuilder("prlimit", "--pid=" + balancer.process().pid(), "--nofile=3:").start();
+        assertThat(limit.waitFor()).isZero();
+        download.channel.config().setAutoRead(true);
+
+        Waiting.until("the download has ended", () -> download.bytes.get() > size || !download.channel.isActive());
+        assertThat(download.bytes).hasValueGreaterThan(size);
+    }
+
     /** Each reads the beginning of its response, and then nothing. */
     private List<Download> beginDownloads(int count) throws InterruptedException {
         if (!Epoll.isAvailable()) {

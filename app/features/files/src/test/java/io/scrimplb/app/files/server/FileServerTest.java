@@ -203,6 +203,17 @@ final class FileServerTest {
     }
 
     @Test
+    void aFileOfAnyTypeVariesIfItHasACompressedCopy() throws IOException {
+        site.write("data.bin", "plain");
+        site.write("data.bin.gz", "compressed");
+
+        Reply reply = ask(site.serve(), "GET /data.bin");
+
+        assertThat(reply.body()).isEqualTo("plain");
+        assertThat(reply.header("vary")).isEqualTo("Accept-Encoding");
+    }
+
+    @Test
     void aChangeWithinOneSecondChangesTheTag() throws IOException {
         int port = site.serve();
         Files.setLastModifiedTime(site.write("x", "1"), FileTime.fromMillis(1_000_100));
