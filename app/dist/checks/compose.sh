@@ -237,6 +237,9 @@ check_compose_sites() {
     scrimp add echo=host.docker.internal:3000,typo.example.com
     docker compose exec -e 'EDITOR=sed -i s/typo/echo/' lb scrimp edit echo"
   await "the edited application" site_answers '203.0.113.1 200' echo.example.com
+  quietly compose_prints ' JST: ' 'TZ=Asia/Tokyo scrimp logs --summary'
+  quietly type_on server 'scrimp config export >~/sites.yaml'
+  quietly compose_prints 'Nothing to change' 'scrimp config apply - <~/sites.yaml'
   say "a container and a port of the host are served; a deploy loses no request"
 }
 

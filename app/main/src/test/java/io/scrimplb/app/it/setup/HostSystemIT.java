@@ -181,4 +181,14 @@ class HostSystemIT {
                 .contains("docker exec edge scrimp")
                 .doesNotContain("compose");
     }
+
+    @Test
+    void aContainerSaysHowToApplyAFileOfTheHost() throws Exception {
+        Scrimp command = rig.scrimp("config", "apply", "sites.yaml", "--admin-address", "127.0.0.1:" + adminPort)
+                .property("scrimp.installation", "image")
+                .start();
+
+        assertThat(command.awaitExit()).isNotZero();
+        assertThat(command.stderr()).anyMatch(line -> line.endsWith("scrimp config apply - <FILE"));
+    }
 }

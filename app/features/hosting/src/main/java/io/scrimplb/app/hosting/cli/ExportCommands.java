@@ -5,6 +5,7 @@ import io.scrimplb.app.hosting.api.ExportResources.ApplyRequest;
 import io.scrimplb.app.hosting.export.ConfigApply.Preview;
 import io.scrimplb.app.hosting.export.ConfigExport.Exported;
 import io.scrimplb.app.hosting.export.ExportFile;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.platform.cli.AdminClient;
 import io.scrimplb.app.platform.cli.CommandContext;
 import io.scrimplb.app.platform.cli.CommandFailure;
@@ -23,6 +24,7 @@ import io.scrimplb.io.Utf8Text;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -146,7 +148,9 @@ public final class ExportCommands {
         } catch (Utf8Text.NotUtf8Exception e) {
             fault = e.getMessage();
         } catch (IOException e) {
-            fault = SourceFile.reason(Path.of(source), e);
+            fault = e instanceof NoSuchFileException && Installation.CURRENT == Installation.IMAGE
+                    ? "no such file in the container; for a file on the host, use: scrimp config apply - <FILE"
+                    : SourceFile.reason(Path.of(source), e);
         }
         throw new CommandFailure(ExitCode.CONFIGURATION, source + ": " + fault);
     }

@@ -108,4 +108,9 @@ final class PeriodOptions {
     static String text(Instant time) {
         return SHOWN.format(time.atZone(ZoneId.systemDefault()));
     }
+
+    /** Returns the short name of the local time zone at that time, such as CEST. */
+    static String zone(Instant time) {
+        return DateTimeFormatter.ofPattern("z", Locale.ENGLISH).format(time.atZone(ZoneId.systemDefault()));
+    }
 }

@@ -82,10 +82,11 @@ final class SummaryText {
 
     private static String totals(RequestSummary summary) {
         RequestSummary.Totals totals = summary.totals();
-        return "%s to %s: %s, %s failed%s."
+        return "%s to %s %s: %s, %s failed%s."
                 .formatted(
                         PeriodOptions.text(summary.since()),
                         PeriodOptions.text(summary.until()),
+                        PeriodOptions.zone(summary.until()),
                         totals.requests() == 1 ? "1 request" : totals.requests() + " requests",
                         totals.errors(),
                         totals.p95Seconds()
