@@ -57,6 +57,8 @@ check_manuals() {
   page=$(MANWIDTH=200 man --nh --local-file "$root/usr/share/man/man1/$(IFS=-; echo "scrimp${*:+-$*}").1.gz")
   commands=$(sed -nE '/^(Commands|This machine):/,/^$/s/^  ([a-z][a-z-]*)  .*/\1/p' <<<"$help" |
     sort | xargs)
+  # The list of commands leaves no room for the options, so its usage line has only their long names.
+  (($#)) || help+=$'\n  -h, -V'$(head -n 1 <<<"$help" | grep -oE -- '--[a-z]+' | xargs printf ', %s')
   options=$(grep -E '^(  |      )-' <<<"$help" | option_names)
   has "options in the help of 'scrimp $*'" --help "$options"
   same "options in the man page of 'scrimp $*'" "$options" "$(sed -n '/^OPTIONS/,/^[A-Z]/{/^ \{7\}-/p}' <<<"$page" | option_names)"
@@ -68,7 +70,7 @@ check_manuals() {
     check_manuals "$@" "$command"
   done
   if (($# == 0)); then
-    has "commands in the help" "backend backup ban certs config console" "$commands"
+    has "commands in the help" "backend backup ban cache certs config console" "$commands"
     say "--help, the man pages and the completion name the same commands and options"
   fi
 }
