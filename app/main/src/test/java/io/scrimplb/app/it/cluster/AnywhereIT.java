@@ -172,8 +172,7 @@ class AnywhereIT {
         Figures.tell("served again after the restart of one of two", served("lb1", names));
         served("lb2", names);
         awaitCalm(5, List.of("lb1", "lb2"), List.of(names));
-        assertThat(status("lb1", 9494).path("problems").toString())
-                .contains("192.168.1.10 (via " + fabric.address(8), "192.168.1.10 (via " + fabric.address(9));
+        assertThat(status("lb1", 9494).path("problems")).isEmpty();
 
         // The application stays, and the load balancers remember it.
         backends.get(2).kill();

@@ -95,7 +95,9 @@ class LateAddressIT {
         connectVpn("web");
 
         awaitAnswer("lb1", "shop");
-        assertThat(status("lb1").path("applications").toString()).contains(vpn("web") + ":8081");
+        Waiting.until(
+                "requests go to that address instead of through the tunnel",
+                () -> status("lb1").path("applications").toString().contains(vpn("web") + ":8081"));
     }
 
     @Test

@@ -69,16 +69,21 @@ class CommandsIT {
                         application -> assertThat(application)
                                 .contains("shop is down", "web:8082", "Start")
                                 .doesNotContain("blog"),
-                        certificate -> assertThat(certificate)
-                                .contains(
-                                        "No certificate covers blog.example.com, shop.example.com",
-                                        "Upload a certificate"));
+                        certificate -> assertLacksCertificates("one", certificate),
+                        certificate -> assertLacksCertificates("two", certificate));
 
         Scrimp drain = launch("one", "drain", "--backend", "web", "--wait").run();
         assertThat(drain.awaitExit()).isZero();
         assertThat(drain.stdout()).contains("draining: web (saved on 2 of 2)").endsWith("drained: web");
         assertThat(launch("two", "status").run().stdout())
                 .anyMatch(line -> line.startsWith("- error: blog is down: web:8081 was taken out of service"));
+    }
+
+    private static void assertLacksCertificates(String machine, String fault) {
+        assertThat(fault)
+                .contains(
+                        "on " + machine + ": No certificate covers blog.example.com, shop.example.com",
+                        "Upload a certificate");
     }
 
     private Rig.Launch launch(String host, String... arguments) {

@@ -623,7 +623,7 @@ class ConsoleIT {
         cluster.add("orders");
         Browser.until("it is served", () -> served("orders").startsWith("HTTP/1.1 200"));
         go("/requests?application=orders&status=5xx");
-        browser.awaitText("#requests", "No matching recent requests");
+        browser.awaitText("#requests", "No matching requests");
 
         assertThat(cluster.request("orders", "/broken/%3Cimg%20src=x%3E?secret=1"))
                 .isEqualTo(500);
