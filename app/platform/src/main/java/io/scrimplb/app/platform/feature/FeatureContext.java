@@ -167,7 +167,7 @@ public final class FeatureContext {
         return List.copyOf(damagedTables);
     }
 
-    /** Registers a table without which an invited load balancer serves nothing. */
+    /** Registers a table without which a new load balancer serves nothing. */
     public void addProtectionTable(String name, ProtectionTable table) {
         protectionTables.put(name, table);
     }

@@ -6,6 +6,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.app.platform.peers.Question;
 import io.scrimplb.app.platform.peers.Roster;
@@ -30,10 +31,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Keeps all routes of an invited load balancer closed until it has its cluster's {@linkplain
- * FeatureContext.ProtectionTable protection tables} on disk. Before that, it cannot know who may see an application. A file in the state directory makes the wait outlast a restart.
- * A load balancer whose saved guards are damaged waits in the same way, but keeps serving the applications that protect
- * themselves. Thread-safe.
+ * Keeps all routes of a new load balancer closed until it has its cluster's {@linkplain FeatureContext.ProtectionTable
+ * protection tables} on disk. Before that, it cannot know who may see an application. A file in the state directory makes
+ * the wait outlast a restart. Thread-safe.
+ *
+ * <p>An invitation proves that the cluster exists. A load balancer without one may be the founder, so it waits only if
+ * it has joined others, and only while one of them may have the tables.
+ *
+ * <p>A load balancer whose saved guards are damaged waits in the same way, but keeps serving the applications that protect
+ * themselves.
  */
 final class FirstCatchUp implements Feature, GuardInquiries.Damage {
 
@@ -65,6 +71,9 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
 
     /** The IDs of the peers that have not caught up either. */
     private final Set<String> newcomers = ConcurrentHashMap.newKeySet();
+
+    /** Whether the first view has arrived. Used only by the cluster's thread. */
+    private boolean viewed;
 
     /** What the problem names as missing. */
     private volatile String missing = "an answer";
@@ -126,23 +135,54 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
             context.damagedTables().forEach(Runnable::run);
         }
         damaged = Files.exists(directory.path().resolve(DAMAGE_MARKER));
-        waiting = invited && Files.exists(marker);
         peers.answer(HAS_CAUGHT_UP, worker, (sender, nothing) -> !waiting && !damaged);
         if (damaged) {
             registry.setKnowsGuards(false);
             context.addProblems(() -> damaged ? List.of(RoutingProblem.GUARDS_DAMAGED.about(name)) : List.of());
         }
-        if (waiting) {
+        context.addProblems(() ->
+                waiting && overdue ? control.status().registry().withClosedApplications(problem(marker)) : List.of());
+        context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
+        if (invited && Files.exists(marker)) {
             registry.setCaughtUp(false);
-            context.addProblems(() -> waiting && overdue
-                    ? control.status().registry().withClosedApplications(problem(marker))
-                    : List.of());
-            context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
-            worker.after(USUAL_WAIT, () -> overdue = true);
+            waiting = true;
+        } else if (hasNeverJoined(directory) || Files.exists(marker)) {
+            peers.watch(Runnable::run, view -> waitUnlessFounder(view, context));
         }
         if (waiting || damaged) {
-            worker.execute(() -> polls = worker.repeat(POLL, () -> askPeers(context)));
+            worker.execute(() -> poll(context));
         }
+    }
+
+    /** Runs on the cluster's thread, so that the routes close before anything else learns of the view. */
+    private void waitUnlessFounder(PeerView view, FeatureContext context) {
+        if (viewed) {
+            return;
+        }
+        viewed = true;
+        if (view.others().isEmpty()) {
+            if (Files.exists(directory.path().resolve(MARKER))) {
+                worker.execute(() -> delete(MARKER));
+            }
+            return;
+        }
+        var unused = control.change(known -> known.setCaughtUp(false));
+        waiting = true;
+        worker.execute(() -> {
+            try {
+                directory.write(MARKER, "");
+                poll(context);
+            } catch (IOException unwritable) {
+                // It could not save the tables either, so the wait would never end.
+                stopWaiting();
+            }
+        });
+    }
+
+    private void poll(FeatureContext context) {
+        worker.after(USUAL_WAIT, () -> overdue = true);
+        polls.cancel();
+        polls = worker.repeat(POLL, () -> askPeers(context));
     }
 
     private void write(String marker) throws StartException {
@@ -196,6 +236,9 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     }
 
     private void askPeers(FeatureContext context) {
+        if (!invited && newcomers.containsAll(peers.otherIds())) {
+            endWaiting();
+        }
         var unused = peers.ask(HAS_CAUGHT_UP, peers.otherIds(), "", USUAL_WAIT, worker)
                 .thenAccept(answers -> answers.forEach((peer, caughtUp) -> {
                     if (caughtUp) {
@@ -219,13 +262,24 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     }
 
     private void finish() {
+        endWaiting();
+        endDamage();
+    }
+
+    private void endWaiting() {
         if (waiting) {
-            // The received documents and guards are ahead of this change in the control thread's mailbox.
-            var unused = control.change(known -> known.setCaughtUp(true));
-            waiting = false;
+            stopWaiting();
             delete(MARKER);
         }
-        endDamage();
+        if (!damaged) {
+            polls.cancel();
+        }
+    }
+
+    private void stopWaiting() {
+        // The received documents and guards are ahead of this change in the control thread's mailbox.
+        var unused = control.change(known -> known.setCaughtUp(true));
+        waiting = false;
     }
 
     @Override

@@ -16,8 +16,10 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TestCluster;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -31,6 +33,7 @@ class FirstCatchUpTest {
 
     private final Map<Host, FeatureContext> contexts = new HashMap<>();
     private final Map<Host, MapStorage<Password>> passwords = new HashMap<>();
+    private final Set<Host> withSecret = new HashSet<>();
     private final SimulatedFleet fleet = new SimulatedFleet(1, 3, this::open);
     private final Host founder = fleet.hosts.get(0);
     private final Host invited = fleet.hosts.get(1);
@@ -43,18 +46,25 @@ class FirstCatchUpTest {
                 .open(context, "waiting");
         var registry = new Registry("lb", TestCluster.policy(List.of()), process.clock, TestCluster.NO_CERTIFICATES);
         var control = new ControlLoop(registry, spec -> List.of(), ControlLoop.Timing.defaults(), process.clock);
-        boolean isInvited = !process.host.equals(founder);
+        boolean isInvited = !process.host.equals(founder) && !withSecret.contains(process.host);
+        var catchUp =
+                new FirstCatchUp("lb", isInvited, process.state, control, registry, process.peers, process.worker());
         try {
-            new FirstCatchUp("lb", isInvited, process.state, control, registry, process.peers, process.worker())
-                    .open(context);
+            catchUp.open(context);
         } catch (StartException e) {
             throw new IllegalStateException(e);
         }
-        if (!isInvited) {
+        if (process.host.equals(founder)) {
             storage.merge(List.of(new Password("blog")));
         }
         contexts.put(process.host, context);
         passwords.put(process.host, storage);
+    }
+
+    /** Starts load balancers that were given the secret by hand. */
+    private void startWithSecret(Host... hosts) {
+        withSecret.addAll(List.of(hosts));
+        List.of(hosts).forEach(Host::start);
     }
 
     private boolean serves(Host host) {
@@ -83,6 +93,53 @@ class FirstCatchUpTest {
         assertThat(serves(invited)).isTrue();
         assertThat(passwords.get(invited).get("blog")).isPresent();
         assertThat(problems(invited)).isEmpty();
+    }
+
+    @Test
+    void withoutAnInvitationItAlsoWaitsForAPeerThatIsSlowToSendATable() {
+        Host second = fleet.hosts.get(1);
+        fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
+        founder.start();
+        fleet.run(10_000);
+        startWithSecret(second);
+        fleet.run(30_000);
+        assertThat(serves(second)).isFalse();
+
+        second.kill();
+        startWithSecret(second);
+        fleet.run(30_000);
+        assertThat(serves(second)).as("after a restart").isFalse();
+        assertThat(problems(second)).contains("'passwords'");
+
+        fleet.network.lose(message -> false);
+        fleet.run(2_000);
+        assertThat(serves(second)).isTrue();
+        assertThat(passwords.get(second).get("blog")).isPresent();
+    }
+
+    @Test
+    void withoutAnInvitationItServesOnceNoOtherCanBeReached() {
+        Host second = fleet.hosts.get(1);
+        fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
+        founder.start();
+        fleet.run(10_000);
+        startWithSecret(second);
+        fleet.run(10_000);
+
+        founder.kill();
+        fleet.run(10_000);
+
+        assertThat(serves(second)).isTrue();
+    }
+
+    @Test
+    void twoNewLoadBalancersWithoutInvitationsDoNotWaitForEachOther() {
+        List<Host> both = fleet.hosts.subList(1, 3);
+        startWithSecret(both.get(0), both.get(1));
+
+        fleet.run(10_000);
+
+        assertThat(both).allMatch(this::serves);
     }
 
     @Test
