@@ -133,10 +133,10 @@ final class DefaultRoleRunner implements RoleRunner {
 
     private static int run(LoadedConfig config, Role role, StateUpgrade upgrade, Member member) throws StartException {
         JGroupsMembership.prepare();
+        upgrade.markIfNew();
         // This call may wait for a load balancer. Make it before installing our signal handlers, so that Ctrl-C can
         // interrupt the wait.
         LoadedConfig complete = ClusterBootstrap.complete(config, role);
-        upgrade.markIfNew();
         return run(signals -> member.run(complete, signals));
     }
 

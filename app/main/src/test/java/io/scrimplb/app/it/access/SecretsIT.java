@@ -21,12 +21,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** What a running cluster says of its secret and tokens, however much it is asked to say. */
 @Tag(Part.SCENARIOS)
 class SecretsIT {
-    /** Everything, but for one class of Netty's that tells with stack traces what the JVM lacks. */
+    /** Everything, but for the classes of Netty that tell with stack traces what the JVM lacks. */
     private static final String[] TALKATIVE = Rig.smallJvmWith(
             // The warm-up logs, too.
             Rig.WARM_UP,
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=trace",
-            "-Dorg.slf4j.simpleLogger.log.io.netty.util.internal.PlatformDependent0=info");
+            "-Dorg.slf4j.simpleLogger.log.io.netty.util.internal.PlatformDependent0=info",
+            "-Dorg.slf4j.simpleLogger.log.io.netty.util.internal.CleanerJava9=info",
+            "-Dorg.slf4j.simpleLogger.log.io.netty.channel.nio.NioIoHandler=info");
 
     @RegisterExtension
     final Rig rig = new Rig();

@@ -304,7 +304,9 @@ class RevocationIT {
         }
 
         try (Stream<Path> files = Files.walk(state)) {
-            assertThat(files.filter(Files::isRegularFile)).isEmpty();
+            assertThat(files.filter(Files::isRegularFile))
+                    .as("only the keys with which the attempts can be repeated, and the number of the format")
+                    .allMatch(file -> file.getFileName().toString().matches(".*[.]key|(backend-)?format"));
         }
         assertThat(admin("GET", "tokens", "", ADMIN_TOKEN).body()).contains("invitation");
     }

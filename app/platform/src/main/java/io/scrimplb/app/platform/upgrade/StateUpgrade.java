@@ -155,7 +155,7 @@ public final class StateUpgrade {
         }
     }
 
-    /** Gives a new directory its number. This is a step of its own, so that a refused invitation leaves no file. */
+    /** Gives a new directory its number. Call this before writing to it, or its files will be taken for format 1. */
     public void markIfNew() {
         try {
             if (isNew) {
