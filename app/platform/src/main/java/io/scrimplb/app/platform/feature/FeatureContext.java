@@ -145,12 +145,13 @@ public final class FeatureContext {
     @FunctionalInterface
     public interface ProtectionTable {
         /**
-         * Tells whether the entries that a peer had at the given time are on our disk, and starts fetching them if not.
+         * Tells whether we have the entries that a peer had at the given time, and starts fetching them if not.
          *
          * @param peer the peer's member ID
          * @param millis a value of {@code Worker.millis()}
+         * @param onDisk whether the entries must also have been saved
          */
-        CompletableFuture<Boolean> hasSavedEntriesOf(String peer, long millis);
+        CompletableFuture<Boolean> hasEntriesOf(String peer, long millis, boolean onDisk);
     }
 
     /**
@@ -172,10 +173,10 @@ public final class FeatureContext {
         protectionTables.put(name, table);
     }
 
-    /** Returns the sorted names of the tables for which {@link ProtectionTable#hasSavedEntriesOf} is false. */
-    public CompletableFuture<List<String>> missingProtectionOf(String peer, long millis) {
+    /** Returns the sorted names of the tables for which {@link ProtectionTable#hasEntriesOf} is false. */
+    public CompletableFuture<List<String>> missingProtectionOf(String peer, long millis, boolean onDisk) {
         Map<String, CompletableFuture<Boolean>> saved = new TreeMap<>();
-        protectionTables.forEach((name, table) -> saved.put(name, table.hasSavedEntriesOf(peer, millis)));
+        protectionTables.forEach((name, table) -> saved.put(name, table.hasEntriesOf(peer, millis, onDisk)));
         return CompletableFuture.allOf(saved.values().toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> saved.entrySet().stream()
                         .filter(table -> !table.getValue().join())

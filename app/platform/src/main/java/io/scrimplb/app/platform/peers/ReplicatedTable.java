@@ -63,10 +63,10 @@ public final class ReplicatedTable<V> implements AutoCloseable {
 
     /**
      * Starts replicating a table that decides who may see something. It delays readiness as described for {@link
-     * #openForReadiness}. In addition, an invited load balancer serves nothing until it has saved the table once.
+     * #openForReadiness}. In addition, a new load balancer serves nothing until it has saved the table once.
      */
     public void open(FeatureContext context, String notReadyReason) {
-        context.addProtectionTable(definition.name(), this::hasSavedEntriesOf);
+        context.addProtectionTable(definition.name(), this::hasEntriesOf);
         openForReadiness(context, notReadyReason);
     }
 
@@ -81,7 +81,10 @@ public final class ReplicatedTable<V> implements AutoCloseable {
         open(new TableExchange.Readiness(context::isCaughtUp, roster));
     }
 
-    private CompletableFuture<Boolean> hasSavedEntriesOf(String peer, long millis) {
+    private CompletableFuture<Boolean> hasEntriesOf(String peer, long millis, boolean onDisk) {
+        if (!onDisk) {
+            return worker.submit(() -> exchange.fetchAsOf(peer, millis));
+        }
         return worker.submit(() -> exchange.fetchAsOf(peer, millis)
                         ? storage.saved().thenApply(Optional::isEmpty)
                         : CompletableFuture.completedFuture(false))

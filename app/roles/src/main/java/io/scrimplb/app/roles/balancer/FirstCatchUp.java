@@ -36,7 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * the wait outlast a restart. Thread-safe.
  *
  * <p>An invitation proves that the cluster exists. A load balancer without one may be the founder, so it waits only if
- * it has joined others, and only while one of them may have the tables.
+ * it has joined others, and stops waiting if none of them has the tables.
  *
  * <p>A load balancer whose saved guards are damaged waits in the same way, but keeps serving the applications that protect
  * themselves.
@@ -74,6 +74,12 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
 
     /** Whether the first view has arrived. Used only by the cluster's thread. */
     private boolean viewed;
+
+    /** Without an invitation, the IDs of the first other load balancers that this process has seen. */
+    private volatile List<String> firstPeers = List.of();
+
+    /** False if the state directory cannot be written, so that the tables can only be in memory. Used on the worker. */
+    private boolean hasDisk = true;
 
     /** What the problem names as missing. */
     private volatile String missing = "an answer";
@@ -143,11 +149,12 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
         context.addProblems(() ->
                 waiting && overdue ? control.status().registry().withClosedApplications(problem(marker)) : List.of());
         context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
-        if (invited && Files.exists(marker)) {
+        if (Files.exists(marker)) {
             registry.setCaughtUp(false);
             waiting = true;
-        } else if (hasNeverJoined(directory) || Files.exists(marker)) {
-            peers.watch(Runnable::run, view -> waitUnlessFounder(view, context));
+        }
+        if (!invited && (waiting || hasNeverJoined(directory))) {
+            peers.watch(Runnable::run, view -> viewChanged(view, context));
         }
         if (waiting || damaged) {
             worker.execute(() -> poll(context));
@@ -155,28 +162,24 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     }
 
     /** Runs on the cluster's thread, so that the routes close before anything else learns of the view. */
-    private void waitUnlessFounder(PeerView view, FeatureContext context) {
-        if (viewed) {
-            return;
-        }
+    private void viewChanged(PeerView view, FeatureContext context) {
+        boolean hasJoinedOthers = !viewed && !view.others().isEmpty();
         viewed = true;
-        if (view.others().isEmpty()) {
-            if (Files.exists(directory.path().resolve(MARKER))) {
-                worker.execute(() -> delete(MARKER));
-            }
-            return;
+        if (firstPeers.isEmpty()) {
+            firstPeers = view.otherIds();
         }
-        var unused = control.change(known -> known.setCaughtUp(false));
-        waiting = true;
-        worker.execute(() -> {
-            try {
-                directory.write(MARKER, "");
+        if (hasJoinedOthers && !waiting) {
+            var unused = control.change(known -> known.setCaughtUp(false));
+            waiting = true;
+            worker.execute(() -> {
+                try {
+                    directory.write(MARKER, "");
+                } catch (IOException unwritable) {
+                    hasDisk = false;
+                }
                 poll(context);
-            } catch (IOException unwritable) {
-                // It could not save the tables either, so the wait would never end.
-                stopWaiting();
-            }
-        });
+            });
+        }
     }
 
     private void poll(FeatureContext context) {
@@ -236,7 +239,7 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     }
 
     private void askPeers(FeatureContext context) {
-        if (!invited && newcomers.containsAll(peers.otherIds())) {
+        if (!firstPeers.isEmpty() && newcomers.containsAll(firstPeers)) {
             endWaiting();
         }
         var unused = peers.ask(HAS_CAUGHT_UP, peers.otherIds(), "", USUAL_WAIT, worker)
@@ -252,7 +255,7 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
 
     private void checkSavedStateOf(String peer, FeatureContext context) {
         long since = caughtUpSince.computeIfAbsent(peer, first -> worker.millis());
-        var unused = context.missingProtectionOf(peer, since).thenAccept(tables -> {
+        var unused = context.missingProtectionOf(peer, since, hasDisk).thenAccept(tables -> {
             if (tables.isEmpty()) {
                 worker.execute(this::finish);
             } else {
@@ -268,18 +271,16 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
 
     private void endWaiting() {
         if (waiting) {
-            stopWaiting();
-            delete(MARKER);
+            // The received documents and guards are ahead of this change in the control thread's mailbox.
+            var unused = control.change(known -> known.setCaughtUp(true));
+            waiting = false;
+            if (hasDisk) {
+                delete(MARKER);
+            }
         }
         if (!damaged) {
             polls.cancel();
         }
-    }
-
-    private void stopWaiting() {
-        // The received documents and guards are ahead of this change in the control thread's mailbox.
-        var unused = control.change(known -> known.setCaughtUp(true));
-        waiting = false;
     }
 
     @Override

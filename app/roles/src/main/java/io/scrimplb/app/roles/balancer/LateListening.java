@@ -26,7 +26,7 @@ final class LateListening {
     private boolean refusing;
 
     /**
-     * @param isNewcomer whether this load balancer was invited by another one, which it may not have met yet
+     * @param isNewcomer whether this load balancer is waiting for its first settings from another one
      * @param canForward whether the certificates are in use, and the tunnels of the announced endpoints are open
      */
     LateListening(

@@ -11,9 +11,11 @@ import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.app.platform.peers.SimulatedNetwork.Message;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TestCluster;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -118,7 +120,7 @@ class FirstCatchUpTest {
     }
 
     @Test
-    void withoutAnInvitationItServesOnceNoOtherCanBeReached() {
+    void withoutAnInvitationItStaysClosedWhileThePeerThatItHasMetIsAway() {
         Host second = fleet.hosts.get(1);
         fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
         founder.start();
@@ -128,6 +130,34 @@ class FirstCatchUpTest {
 
         founder.kill();
         fleet.run(10_000);
+        assertThat(serves(second)).isFalse();
+
+        second.kill();
+        startWithSecret(second);
+        fleet.run(10_000);
+        assertThat(serves(second)).as("after a restart").isFalse();
+        assertThat(problems(second)).contains("not-caught-up and restart it");
+
+        fleet.network.lose(message -> false);
+        founder.start();
+        fleet.run(10_000);
+        assertThat(serves(second)).isTrue();
+    }
+
+    @Test
+    void withoutAWritableStateDirectoryItWaitsUntilItHasTheTablesInMemory() throws Exception {
+        Host second = fleet.hosts.get(1);
+        fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
+        founder.start();
+        fleet.run(10_000);
+        Files.createDirectories(second.disk());
+        Files.createFile(second.disk().resolve(SavedStates.DIRECTORY));
+        startWithSecret(second);
+        fleet.run(30_000);
+        assertThat(serves(second)).isFalse();
+
+        fleet.network.lose(message -> false);
+        fleet.run(2_000);
 
         assertThat(serves(second)).isTrue();
     }

@@ -103,7 +103,7 @@ class RolloutPartitionTest {
         c.start();
         fleet.run(5_000);
 
-        var missing = site.at(c).context.missingProtectionOf(a.process().id, 0);
+        var missing = site.at(c).context.missingProtectionOf(a.process().id, 0, true);
         fleet.run(100);
 
         assertThat(missing).isCompletedWithValue(List.of());
