@@ -49,8 +49,10 @@ final class CacheCollapsingTest {
     @BeforeEach
     void start() {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
+            // A test may change the handler as soon as it sees the request.
+            HttpEndpoint.Handler handler = application;
             arrived.incrementAndGet();
-            application.handle(exchange);
+            handler.handle(exchange);
         }));
         proxy.start(SpecBuilder.webTo(endpoint.address()).filters(FIVE_SECONDS));
     }
