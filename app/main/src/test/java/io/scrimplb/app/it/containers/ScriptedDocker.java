@@ -39,10 +39,15 @@ final class ScriptedDocker {
         TestEndpoint daemon = rig.closing(TestEndpoint.of((request, in, out) ->
                 TestEndpoint.reply(out, run(request.headers().get("x-words")) ? "0" : "125")));
         program = directory.resolve("docker");
-        Files.writeString(
-                program,
-                "#!/bin/sh\nexit $(curl --silent --noproxy '*' --header \"X-Words: $*\" http://127.0.0.1:"
-                        + daemon.port() + "/)\n");
+        // A fresh machine may have no curl.
+        Files.writeString(program, """
+                #!/usr/bin/env bash
+                exec 3<>/dev/tcp/127.0.0.1/PORT
+                printf 'GET / HTTP/1.1\\r\\nHost: docker\\r\\nX-Words: %s\\r\\n\\r\\n' "$*" >&3
+                while read -r line <&3 && [[ $line != $'\\r' ]]; do :; done
+                read -r -n 1 answer <&3
+                [[ $answer == 0 ]] || exit 125
+                """.replace("PORT", "" + daemon.port()));
         Files.setPosixFilePermissions(program, PosixFilePermissions.fromString("rwx------"));
         rig.closing(this::answerSlowRequests);
     }
