@@ -59,7 +59,8 @@ class CommandsIT {
         two.awaitLog("application shop: routed");
         Waiting.until(
                 "the first load balancer knows that one is down",
-                () -> fabric.api("one", "/api/v1/status").contains("Nothing is listening on web:8082"));
+                () -> fabric.api("one", "/api/v1/status")
+                        .matches("(?s).*shop is down.*Nothing is listening on web:8082.*"));
 
         Scrimp doctor = launch("one", "doctor").run();
 
