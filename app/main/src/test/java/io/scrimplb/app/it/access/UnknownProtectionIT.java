@@ -17,6 +17,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -222,6 +223,33 @@ class UnknownProtectionIT {
         members.start("lb2");
         awaitStatus("lb2", "/", 200);
         awaitStatus("lb1", "/", 200);
+    }
+
+    @Test
+    void aLoadBalancerThatStartedAloneDoesNotServeItsClustersSitesBeforeTheirSettings() throws Exception {
+        for (String balancer : List.of("lb1", "lb2")) {
+            members.config(balancer)
+                    .put("cluster-secret", "a-long-passphrase-for-this-test-only-1234567")
+                    .put("provider", "file")
+                    .putObject("provider-config")
+                    .put("path", directory.resolve("seeds.json").toString());
+        }
+        define("lb1", "blog", server());
+        Files.writeString(
+                members.applications("lb2").resolve("own.json"), "{\"domains\": \"b.test\", " + server() + "}");
+        members.start("lb1");
+        members.call("lb1", "PUT", "config/applications/blog", "{" + ALLOW + "}");
+        members.links.cut("lb1", "lb2");
+        members.start("lb2");
+        awaitStatus("lb2", "/", 404);
+
+        members.links.repair();
+        Instant limit = Instant.now().plusSeconds(90);
+        for (int status = 404; status != 403; status = get("lb2", "/").status()) {
+            // Without a pause, because the announcement is only milliseconds ahead of the settings.
+            assertThat(status).isIn(404, 503);
+            assertThat(Instant.now()).isBefore(limit);
+        }
     }
 
     private void joinWithoutReachingTheFirst() throws Exception {

@@ -356,6 +356,7 @@ public final class BalancerCore {
                 guards,
                 defaults,
                 firstCatchUp,
+                new FirstMeeting(identity.name(), state, control::change, peers, Worker.named("first-meeting")),
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
         add(new ClosedRouteResource(this::closedRoutes), losses, standIns);

@@ -49,13 +49,13 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     private static final String WAITING = "waiting to receive the shared settings from another load balancer";
 
     /** Two new load balancers must not catch up with each other. */
-    private static final Question<String, Boolean> HAS_CAUGHT_UP =
+    static final Question<String, Boolean> HAS_CAUGHT_UP =
             new Question<>("caught-up", Codec.TEXT, Codec.TEXT.map(String::valueOf, Boolean::valueOf));
 
-    private static final Duration POLL = Duration.ofMillis(200);
+    static final Duration POLL = Duration.ofMillis(200);
 
     /** Joining and catching up usually take less time than this, so no problem is reported earlier. */
-    private static final Duration USUAL_WAIT = Duration.ofSeconds(5);
+    static final Duration USUAL_WAIT = Duration.ofSeconds(5);
 
     private final String name;
     private final boolean invited;

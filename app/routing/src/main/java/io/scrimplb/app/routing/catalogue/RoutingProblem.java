@@ -416,6 +416,13 @@ public enum RoutingProblem implements ProblemCode {
             "If this lasts, check that neither machine is overloaded, that both have the same 'store' setting, and"
                     + " that {name} can write to its state directory. To serve without the missing settings, delete"
                     + " {file} and restart it.")),
+    FIRST_MEETING(error(
+            "load balancer",
+            "The load balancer {name} answers 503 for new routes",
+            "It has met its first other load balancer, and still lacks the settings with which that one protects"
+                    + " applications. It keeps asking, and serves the routes that it had before.",
+            "If this lasts, check that neither machine is overloaded, and that both have the same 'store' setting."
+                    + " To serve without those settings, stop the other load balancer.")),
     CLOSED_WITH_BALANCER(error(
             Subject.APPLICATION,
             "{name} answers 503 at {machine}",

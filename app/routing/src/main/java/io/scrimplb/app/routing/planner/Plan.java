@@ -66,7 +66,10 @@ public final class Plan {
         this.routes = decisions.routes();
         this.inheritance = decisions.inheritance();
         this.guards = decisions.guards();
-        this.guardChanges = List.copyOf(guardChanges);
+        // The cluster's own guard for such a route is still unknown, and must not be replaced.
+        this.guardChanges = guardChanges.stream()
+                .filter(guard -> !settings.isBeyondLimit(guard.route()))
+                .toList();
         this.findings = decisions.findings();
         listeners = new Listeners(settings, routes, findings);
         upstreams = new Upstreams(settings, listeners, findings);
@@ -96,6 +99,7 @@ public final class Plan {
         spec = listeners.toSpec(
                 specs,
                 name -> !settings.knowsProtection()
+                        || routes.routesOf(name).stream().anyMatch(settings::isBeyondLimit)
                         || lacksGuards(name)
                         || lacksDefaults(name)
                         || admitsLostProxy(name));
@@ -192,6 +196,11 @@ public final class Plan {
     /** Returns the problems, sorted by subject and without a date. */
     public List<Problem> problems() {
         return problems;
+    }
+
+    /** Returns the routes that an application has won. */
+    public Set<Route> servedRoutes() {
+        return Collections.unmodifiableSet(routes.served().keySet());
     }
 
     /** Returns the routes that answer 503 because of a guard. */

@@ -127,6 +127,8 @@ public final class Registry {
 
     private long heapLimitBytes = Long.MAX_VALUE;
     private boolean caughtUp = true;
+    private Set<Route> lastServedRoutes = Set.of();
+    private Optional<Set<Route>> routeLimit = Optional.empty();
     private boolean knowsGuards = true;
     private boolean accepting = true;
     private boolean viewed;
@@ -204,6 +206,7 @@ public final class Registry {
         Map<String, Set<String>> cached = next.cachedApplicationsOfAbsent();
         members.absent().forEach(known -> known.retainCached(cached.getOrDefault(known.handle(), Set.of())));
         unreachable.retainAll(next.addressesOf(definition -> definition.source().isAbsent()));
+        lastServedRoutes = next.servedRoutes();
         plan = next;
         return next;
     }
@@ -236,6 +239,7 @@ public final class Registry {
                 ownCluster,
                 Set.copyOf(unreachable),
                 caughtUp,
+                routeLimit,
                 knowsGuards,
                 defaults.missing(),
                 defaults.lostProxies(),
@@ -707,6 +711,17 @@ public final class Registry {
     /** Sets whether this load balancer has ever had the shared state of its cluster. If not, all routes are closed. */
     public boolean setCaughtUp(boolean next) {
         caughtUp = next;
+        return invalidateIf(true);
+    }
+
+    /** Closes every route that the last plan did not serve, until {@link #endRouteLimit}. */
+    public boolean limitToServedRoutes() {
+        routeLimit = Optional.of(Set.copyOf(lastServedRoutes));
+        return invalidateIf(true);
+    }
+
+    public boolean endRouteLimit() {
+        routeLimit = Optional.empty();
         return invalidateIf(true);
     }
 

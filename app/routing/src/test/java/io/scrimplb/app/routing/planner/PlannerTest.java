@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ class PlannerTest {
                 Set.of(),
                 Set.of(),
                 true,
+                Optional.empty(),
                 true,
                 List.of(),
                 lostProxies,
