@@ -213,9 +213,25 @@ public final class WindowEstimator {
     private void resize(int wantedBytes, int promisedBytes) {
         if (!closed && (wantedBytes > initialBytes || borrowedBytes > 0)) {
             int committedBytes = Math.max(0, Math.max(promisedBytes, waitingBytes - initialBytes));
-            borrowedBytes = lender.renew(client, borrowedBytes, wantedBytes - initialBytes, committedBytes);
+            setLoan(lender.renew(client, borrowedBytes, wantedBytes - initialBytes, committedBytes));
             windowBytes = Math.min(wantedBytes, initialBytes + borrowedBytes);
         }
+    }
+
+    private void setLoan(int bytes) {
+        int change = countedInitialBytes(bytes) - countedInitialBytes(borrowedBytes);
+        if (change != 0) {
+            lender.addInitialWindow(change);
+        }
+        borrowedBytes = bytes;
+    }
+
+    /**
+     * A bulk transfer fills its initial window too, which adds up if there are hundreds. The small loan of a WebSocket
+     * counts only a part of it, or quiet streams would leave nothing to lend.
+     */
+    private int countedInitialBytes(int loanBytes) {
+        return Math.min(initialBytes, 4 * loanBytes);
     }
 
     /** Repays the loan. The window never grows again. May be called repeatedly. */
@@ -230,7 +246,7 @@ public final class WindowEstimator {
         int repaidBytes = borrowedBytes - Math.max(0, bufferedBytes - initialBytes);
         if (repaidBytes > 0) {
             lender.add(client, -repaidBytes);
-            borrowedBytes -= repaidBytes;
+            setLoan(borrowedBytes - repaidBytes);
         }
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.transport.loop;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
@@ -42,6 +43,9 @@ public final class WindowLender {
     private final Map<Long, Long> lentByClient = new HashMap<>();
     private long lentBytes;
 
+    /** The part of the borrowers' initial windows that is expected to fill up together with their loans. */
+    private final AtomicLong initialWindowBytes = new AtomicLong();
+
     /** @param usedBytes returns the buffer memory that is occupied by data, whether or not it was borrowed */
     public WindowLender(long limitBytes, LongSupplier usedBytes) {
         this.limitBytes = limitBytes;
@@ -66,7 +70,7 @@ public final class WindowLender {
      * @param committedBytes the amount that holds data or was promised to the sender, and cannot be taken back
      */
     synchronized int renew(long client, int currentBytes, int wantedBytes, int committedBytes) {
-        long free = limitBytes - Math.max(lentBytes, usedBytes.getAsLong());
+        long free = limitBytes - Math.max(lentBytes + initialWindowBytes.get(), usedBytes.getAsLong());
         long ofClient = lentByClient.getOrDefault(client, 0L);
         long ofOtherTransfers = ofClient - currentBytes;
         double leftOfShare = CLIENT_SHARE * (free + ofClient) - ofOtherTransfers;
@@ -76,6 +80,11 @@ public final class WindowLender {
         int granted = (int) Math.max(Math.min(currentBytes, committedBytes), Math.min(wantedBytes, allowed));
         add(client, granted - currentBytes);
         return granted;
+    }
+
+    /** Changes the memory that is kept free for initial windows. It belongs to no client's share. */
+    void addInitialWindow(int bytes) {
+        initialWindowBytes.addAndGet(bytes);
     }
 
     /** Adjusts a client's total without checking any limit. Used to repay a loan or to move it to another client. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.transport.SimulatedLine;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -173,6 +174,26 @@ final class WindowEstimatorTest {
         }
 
         assertThat(lender.lentBytes()).isLessThanOrEqualTo(LENDABLE_BYTES);
+    }
+
+    /** Two galleries. While the clients' sockets still take the data, no memory is occupied. */
+    @Test
+    void theWholeWindowsOfManyStreamsFitIfAllReadersStopAtOnce() {
+        lender = new WindowLender(20 << 20, () -> usedBytes);
+        List<WindowEstimator> windows = IntStream.range(0, 200)
+                .mapToObj(stream -> new WindowEstimator(lender, stream % 2, INITIAL_BYTES))
+                .toList();
+        for (int frame = 0; frame < 20; frame++) {
+            for (WindowEstimator window : windows) {
+                window.received(16_384, window.bytes() - 16_384, 0);
+                window.consumed(16_384, Long.MAX_VALUE);
+            }
+        }
+
+        assertThat(windows.stream().mapToLong(WindowEstimator::bytes).sum()).isBetween(16L << 20, 20L << 20);
+
+        windows.forEach(WindowEstimator::close);
+        assertThat(lender.renew(1, 0, 8 << 20, 0)).as("afterwards").isEqualTo(8 << 20);
     }
 
     @Test
