@@ -120,6 +120,11 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
         return Files.exists(directory.path().resolve(MARKER)) || (invited && hasNeverJoined(directory));
     }
 
+    /** Returns whether this class decides about the load balancers that the next start finds. Blocks. */
+    static boolean coversFirstView(StateDirectory state) {
+        return hasNeverJoined(state.below(SavedStates.DIRECTORY));
+    }
+
     /** Every load balancer that has run in its present cluster has saved a roster. */
     private static boolean hasNeverJoined(StateDirectory directory) {
         return Files.notExists(directory.path().resolve(Roster.FILE));

@@ -9,6 +9,7 @@ import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.membership.Member;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -21,7 +22,7 @@ import java.util.function.Predicate;
  * FeatureContext.ProtectionTable protection tables}. Their backends can announce applications before those tables arrive.
  *
  * <p>The routes that it served before stay open, because a founder cannot tell a newcomer from an older cluster until it
- * has asked. A load balancer that finds others at its start is the concern of {@link FirstCatchUp}. Thread-safe.
+ * has asked. A load balancer that finds others at its very first start is the concern of {@link FirstCatchUp}. Thread-safe.
  */
 final class FirstMeeting implements Feature {
     private final String name;
@@ -30,13 +31,20 @@ final class FirstMeeting implements Feature {
     private final Peers peers;
     private final Worker worker;
 
-    // Guarded by this.
-    private final Set<String> awaited = new HashSet<>();
+    // All further fields are guarded by this.
+
+    /** The IDs of the load balancers of this meeting that may still turn out to have the tables. */
+    private final Set<String> silent = new HashSet<>();
+
+    /** Whether one of them has said that it has the tables. Its departure then does not end the wait. */
+    private boolean tablesExist;
+
+    private boolean waiting;
     private Worker.Scheduled polls = Worker.Scheduled.NONE;
     private long metMillis;
     private boolean alone;
 
-    /** Whether it has received the tables of a load balancer that had caught up. */
+    /** Whether the tables have arrived, so that later meetings close nothing. */
     private boolean learnt;
 
     /** @param control applies a change to the registry, in the order of the calls; must not block */
@@ -50,57 +58,75 @@ final class FirstMeeting implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        if (!Roster.mayKnowOthers(state)) {
-            peers.watch(Runnable::run, view -> viewChanged(view, context));
-            context.addProblems(() -> isOverdue() ? List.of(RoutingProblem.FIRST_MEETING.about(name)) : List.of());
+        if (Roster.mayKnowOthers(state) || FirstCatchUp.isPending(state, false)) {
+            return;
         }
+        synchronized (this) {
+            alone = !FirstCatchUp.coversFirstView(state);
+        }
+        peers.watch(Runnable::run, view -> viewChanged(view, context));
+        context.addProblems(() -> isOverdue() ? List.of(RoutingProblem.FIRST_MEETING.about(name)) : List.of());
     }
 
     private synchronized boolean isOverdue() {
-        return !awaited.isEmpty() && worker.millis() - metMillis >= FirstCatchUp.USUAL_WAIT.toMillis();
+        return waiting && worker.millis() - metMillis >= FirstCatchUp.USUAL_WAIT.toMillis();
     }
 
     /** Runs on the cluster's thread, so that the registry is limited before it learns of the view. */
     private synchronized void viewChanged(PeerView view, FeatureContext context) {
-        List<String> others = view.otherIds();
-        if (alone && !learnt && !others.isEmpty()) {
+        // After a crash, the backends may still list our previous process.
+        List<String> others = view.others().stream()
+                .filter(other -> !other.address().equals(view.self().address()))
+                .map(Member::id)
+                .toList();
+        if (alone && !learnt && !waiting && !others.isEmpty()) {
             control.accept(Registry::limitToServedRoutes);
-            awaited.addAll(others);
-            metMillis = worker.millis();
-            polls = worker.repeat(Duration.ZERO, FirstCatchUp.POLL, () -> askPeers(context));
+            waiting = true;
+            silent.addAll(others);
+            long since = worker.millis();
+            metMillis = since;
+            polls = worker.repeat(Duration.ZERO, FirstCatchUp.POLL, () -> askPeers(since, context));
         }
         alone = others.isEmpty();
-        view.left().forEach(peer -> stopAwaiting(peer.id(), false));
+        view.left().forEach(peer -> expectNothingFrom(peer.id()));
     }
 
-    private void askPeers(FeatureContext context) {
-        List<String> asked;
-        long since;
-        synchronized (this) {
-            asked = List.copyOf(awaited);
-            since = metMillis;
-        }
-        var unused = peers.ask(FirstCatchUp.HAS_CAUGHT_UP, asked, "", FirstCatchUp.USUAL_WAIT, worker)
+    private void askPeers(long since, FeatureContext context) {
+        var unused = peers.ask(FirstCatchUp.HAS_CAUGHT_UP, peers.otherIds(), "", FirstCatchUp.USUAL_WAIT, worker)
                 .thenAccept(answers -> answers.forEach((peer, caughtUp) -> {
                     if (caughtUp) {
-                        checkTablesOf(peer, since, context);
+                        awaitTablesOf(peer, since, context);
                     } else {
-                        stopAwaiting(peer, false);
+                        expectNothingFrom(peer);
                     }
                 }));
     }
 
-    private void checkTablesOf(String peer, long since, FeatureContext context) {
+    private void awaitTablesOf(String peer, long since, FeatureContext context) {
+        synchronized (this) {
+            tablesExist |= waiting;
+        }
         var unused = context.missingProtectionOf(peer, since, false).thenAccept(tables -> {
             if (tables.isEmpty()) {
-                stopAwaiting(peer, true);
+                tablesArrived();
             }
         });
     }
 
-    private synchronized void stopAwaiting(String peer, boolean hasItsTables) {
-        learnt |= hasItsTables;
-        if (awaited.remove(peer) && awaited.isEmpty()) {
+    private synchronized void tablesArrived() {
+        learnt = true;
+        endWaiting();
+    }
+
+    private synchronized void expectNothingFrom(String peer) {
+        if (silent.remove(peer) && silent.isEmpty() && !tablesExist) {
+            endWaiting();
+        }
+    }
+
+    private synchronized void endWaiting() {
+        if (waiting) {
+            waiting = false;
             polls.cancel();
             // The received documents and guards are ahead of this change in the control thread's mailbox.
             control.accept(Registry::endRouteLimit);

@@ -10,6 +10,7 @@ import io.scrimplb.app.platform.peers.ReplicatedTable;
 import io.scrimplb.app.platform.peers.SimulatedFleet;
 import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.routing.registry.Definitions;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.proxy.filter.ClosedFilter;
 import java.util.HashMap;
@@ -108,17 +109,78 @@ class FirstMeetingTest {
     }
 
     @Test
-    void theWaitEndsWhenTheOtherOneStopsAndBeginsAgainWhenItReturns() {
+    void newRoutesStayClosedWhileALoadBalancerThatHasTheSettingsIsAway() {
         meetWithoutExchangingPasswords();
         other.kill();
         fleet.run(30_000);
-        assertThat(serves(own, "blog.test")).isTrue();
+        assertThat(serves(own, "blog.test")).isFalse();
 
+        fleet.network.lose(message -> false);
         other.start();
-        fleet.run(30_000);
-        clusters.get(own).backend("third", http("wiki", "wiki.test"));
+        fleet.run(10_000);
 
-        assertThat(serves(own, "wiki.test")).isFalse();
+        assertThat(serves(own, "blog.test")).isTrue();
+    }
+
+    @Test
+    void theRestartThatTheProblemRecommendsOpensThem() {
+        meetWithoutExchangingPasswords();
+        other.kill();
+        fleet.run(30_000);
+        assertThat(problems()).anyMatch(problem -> problem.contains("restart"));
+
+        restartWithBlog();
+
+        assertThat(serves(own, "blog.test")).isTrue();
+    }
+
+    /** A newcomer may exit at once, for example because its HTTP port is taken. */
+    @Test
+    void aFounderDoesNotWaitForAPeerThatLeftWithoutAnAnswer() {
+        fleet.repairNetwork();
+        fleet.network.lose(message -> true);
+        fleet.run(10_000);
+        clusters.get(own).backend("far", http("blog", "blog.test"));
+        assertThat(serves(own, "blog.test")).isFalse();
+
+        other.kill();
+        fleet.run(10_000);
+
+        assertThat(serves(own, "blog.test")).isTrue();
+    }
+
+    @Test
+    void theMeetingMayHappenDuringARestart() {
+        own.kill();
+        fleet.repairNetwork();
+        fleet.network.lose(message -> message.topic().startsWith("passwords"));
+
+        restartWithBlog();
+        assertThat(serves(own, "blog.test")).isFalse();
+
+        fleet.network.lose(message -> false);
+        fleet.run(2_000);
+        assertThat(serves(own, "blog.test")).isTrue();
+    }
+
+    private void restartWithBlog() {
+        own.kill();
+        own.start();
+        fleet.run(30_000);
+        clusters.get(own).backend("far", http("blog", "blog.test"));
+    }
+
+    @Test
+    void guardsAreRecordedOnlyForTheRoutesThatAreServed() {
+        meetWithoutExchangingPasswords();
+        TestCluster cluster = clusters.get(own);
+        String allow = "{\"allow\": \"198.51.100.0/24\"}";
+
+        cluster.announce("near", Definitions.file("shop", "shop.test/", allow, 1));
+        cluster.announce("far", Definitions.file("blog", "blog.test/", allow, 1));
+        cluster.registry.plan();
+
+        assertThat(cluster.guards).extracting(guard -> guard.route().host()).containsOnly("shop.test");
     }
 
     @Test

@@ -422,7 +422,7 @@ public enum RoutingProblem implements ProblemCode {
             "It has met its first other load balancer, and still lacks the settings with which that one protects"
                     + " applications. It keeps asking, and serves the routes that it had before.",
             "If this lasts, check that neither machine is overloaded, and that both have the same 'store' setting."
-                    + " To serve without those settings, stop the other load balancer.")),
+                    + " To serve without those settings, restart {name} while the other one is stopped.")),
     CLOSED_WITH_BALANCER(error(
             Subject.APPLICATION,
             "{name} answers 503 at {machine}",

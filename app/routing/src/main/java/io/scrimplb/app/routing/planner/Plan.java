@@ -68,7 +68,7 @@ public final class Plan {
         this.guards = decisions.guards();
         // The cluster's own guard for such a route is still unknown, and must not be replaced.
         this.guardChanges = guardChanges.stream()
-                .filter(guard -> !settings.isBeyondLimit(guard.route()))
+                .filter(guard -> !settings.isBeyondLimit(decisions.guards().resolved(guard.route())))
                 .toList();
         this.findings = decisions.findings();
         listeners = new Listeners(settings, routes, findings);
