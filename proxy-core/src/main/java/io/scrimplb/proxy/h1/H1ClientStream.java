@@ -99,9 +99,12 @@ final class H1ClientStream implements ClientStream {
         flush();
         CachedRegion started = new CachedRegion(file, position, length, h1.loop::tick);
         region = started;
+        // Full segments cost the kernel less CPU time.
+        KernelSocket.setCorked(channel(), true);
         channel().writeAndFlush(started).addListener(written -> {
             int sent = (int) started.transferred();
             region = null;
+            KernelSocket.setCorked(channel(), false);
             countOut(sent);
             if (!written.isSuccess()) {
                 channel().close();
