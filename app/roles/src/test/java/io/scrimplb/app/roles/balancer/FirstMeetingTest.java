@@ -11,11 +11,14 @@ import io.scrimplb.app.platform.peers.SimulatedFleet;
 import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.app.platform.peers.TableDefinition;
 import io.scrimplb.app.routing.registry.Definitions;
+import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.proxy.filter.ClosedFilter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -43,8 +46,10 @@ class FirstMeetingTest {
                 FirstCatchUp.HAS_CAUGHT_UP,
                 process.worker(),
                 (sender, nothing) -> process.host.equals(own) || otherHasCaughtUp);
-        new FirstMeeting("lb", process.state, change -> change.test(cluster.registry), process.peers, process.worker())
-                .open(context);
+        Consumer<Predicate<Registry>> control = change -> {
+            var unused = change.test(cluster.registry);
+        };
+        new FirstMeeting("lb", process.state, control, process.peers, process.worker()).open(context);
         contexts.put(process.host, context);
         clusters.put(process.host, cluster);
     }
