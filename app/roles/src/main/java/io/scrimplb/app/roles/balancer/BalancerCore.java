@@ -337,6 +337,15 @@ public final class BalancerCore {
                 new SavedRollouts(files, mark),
                 Worker.named("rollouts"));
         var away = new AwayBackends(control, peers, roster, savedBackends.codec(), Worker.named("away-backends"));
+        var firstMeeting = new FirstMeeting(
+                identity.name(),
+                state,
+                firstCatchUp::state,
+                registry,
+                control::change,
+                peers,
+                roster,
+                Worker.named("first-meeting"));
         add(FeatureGroup.STATE_FILES, Feature.of(files));
         add(FeatureGroup.CLUSTER, cluster);
         add(FeatureGroup.SEED, Feature.onStart(cluster::publish));
@@ -356,7 +365,7 @@ public final class BalancerCore {
                 guards,
                 defaults,
                 firstCatchUp,
-                new FirstMeeting(identity.name(), state, control::change, peers, Worker.named("first-meeting")),
+                firstMeeting,
                 rollouts);
         add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
         add(new ClosedRouteResource(this::closedRoutes), losses, standIns);

@@ -5,10 +5,8 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.platform.feature.Feature;
 import io.scrimplb.app.platform.feature.FeatureContext;
-import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.platform.peers.Peers;
-import io.scrimplb.app.platform.peers.Question;
 import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.platform.process.Worker;
@@ -36,7 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * the wait outlast a restart. Thread-safe.
  *
  * <p>An invitation proves that the cluster exists. A load balancer without one may be the founder, so it waits only if
- * it has joined others, and stops waiting if none of them has the tables.
+ * it has joined others, and stops waiting if all of them are as new as itself.
  *
  * <p>A load balancer whose saved guards are damaged waits in the same way, but keeps serving the applications that protect
  * themselves.
@@ -44,13 +42,13 @@ import java.util.concurrent.ConcurrentHashMap;
 final class FirstCatchUp implements Feature, GuardInquiries.Damage {
 
     private static final String MARKER = "not-caught-up";
+
+    /** The text of the marker once a peer has shown that we are no founder. The marker is empty before that. */
+    private static final String CLUSTER_EXISTS = "the cluster exists\n";
+
     private static final String DAMAGE_MARKER = "guards-damaged";
 
-    private static final String WAITING = "waiting to receive the shared settings from another load balancer";
-
-    /** Two new load balancers must not catch up with each other. */
-    static final Question<String, Boolean> HAS_CAUGHT_UP =
-            new Question<>("caught-up", Codec.TEXT, Codec.TEXT.map(String::valueOf, Boolean::valueOf));
+    static final String WAITING = "waiting to receive the shared settings from another load balancer";
 
     static final Duration POLL = Duration.ofMillis(200);
 
@@ -70,10 +68,13 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     private final Map<String, Long> caughtUpSince = new ConcurrentHashMap<>();
 
     /** The IDs of the peers that have not caught up either. */
-    private final Set<String> newcomers = ConcurrentHashMap.newKeySet();
+    private final Set<String> behind = ConcurrentHashMap.newKeySet();
 
-    /** Whether the first view has arrived. Used only by the cluster's thread. */
-    private boolean viewed;
+    /** Whether an invitation or a peer has shown that the tables exist somewhere. */
+    private volatile boolean clusterExists;
+
+    /** Whether the first view has yet to show if this load balancer is a founder. */
+    private volatile boolean undecided;
 
     /** Without an invitation, the IDs of the first other load balancers that this process has seen. */
     private volatile List<String> firstPeers = List.of();
@@ -120,11 +121,6 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
         return Files.exists(directory.path().resolve(MARKER)) || (invited && hasNeverJoined(directory));
     }
 
-    /** Returns whether this class decides about the load balancers that the next start finds. Blocks. */
-    static boolean coversFirstView(StateDirectory state) {
-        return hasNeverJoined(state.below(SavedStates.DIRECTORY));
-    }
-
     /** Every load balancer that has run in its present cluster has saved a roster. */
     private static boolean hasNeverJoined(StateDirectory directory) {
         return Files.notExists(directory.path().resolve(Roster.FILE));
@@ -133,6 +129,13 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     /** Returns whether the routes are still closed. */
     boolean isWaiting() {
         return waiting;
+    }
+
+    CatchUpState state() {
+        if (waiting || undecided) {
+            return clusterExists ? CatchUpState.WAITING : CatchUpState.NEW;
+        }
+        return damaged ? CatchUpState.PARTIAL : CatchUpState.COMPLETE;
     }
 
     @Override
@@ -146,7 +149,6 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
             context.damagedTables().forEach(Runnable::run);
         }
         damaged = Files.exists(directory.path().resolve(DAMAGE_MARKER));
-        peers.answer(HAS_CAUGHT_UP, worker, (sender, nothing) -> !waiting && !damaged);
         if (damaged) {
             registry.setKnowsGuards(false);
             context.addProblems(() -> damaged ? List.of(RoutingProblem.GUARDS_DAMAGED.about(name)) : List.of());
@@ -156,9 +158,11 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
         context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
         if (Files.exists(marker)) {
             registry.setCaughtUp(false);
+            clusterExists = invited || !isEmpty(marker);
             waiting = true;
         }
         if (!invited && (waiting || hasNeverJoined(directory))) {
+            undecided = true;
             peers.watch(Runnable::run, view -> viewChanged(view, context));
         }
         if (waiting || damaged) {
@@ -166,10 +170,17 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
         }
     }
 
+    private static boolean isEmpty(Path marker) {
+        try {
+            return Files.size(marker) == 0;
+        } catch (IOException unreadable) {
+            return false;
+        }
+    }
+
     /** Runs on the cluster's thread, so that the routes close before anything else learns of the view. */
     private void viewChanged(PeerView view, FeatureContext context) {
-        boolean hasJoinedOthers = !viewed && !view.others().isEmpty();
-        viewed = true;
+        boolean hasJoinedOthers = undecided && !view.others().isEmpty();
         if (firstPeers.isEmpty()) {
             firstPeers = view.otherIds();
         }
@@ -177,13 +188,18 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
             var unused = control.change(known -> known.setCaughtUp(false));
             waiting = true;
             worker.execute(() -> {
-                try {
-                    directory.write(MARKER, "");
-                } catch (IOException unwritable) {
-                    hasDisk = false;
-                }
+                mark("");
                 poll(context);
             });
+        }
+        undecided = false;
+    }
+
+    private void mark(String text) {
+        try {
+            directory.write(MARKER, text);
+        } catch (IOException unwritable) {
+            hasDisk = Files.exists(directory.path().resolve(MARKER));
         }
     }
 
@@ -237,25 +253,31 @@ final class FirstCatchUp implements Feature, GuardInquiries.Damage {
     }
 
     private Problem problem(Path marker) {
-        if (newcomers.containsAll(peers.otherIds())) {
+        if (behind.containsAll(peers.otherIds())) {
             return RoutingProblem.NEVER_CAUGHT_UP.about(name, arg("file", marker));
         }
         return RoutingProblem.CATCH_UP_UNFINISHED.about(name, arg("missing", missing), arg("file", marker));
     }
 
     private void askPeers(FeatureContext context) {
-        if (!firstPeers.isEmpty() && newcomers.containsAll(firstPeers)) {
+        if (!clusterExists && !firstPeers.isEmpty() && behind.containsAll(firstPeers)) {
             endWaiting();
         }
-        var unused = peers.ask(HAS_CAUGHT_UP, peers.otherIds(), "", USUAL_WAIT, worker)
-                .thenAccept(answers -> answers.forEach((peer, caughtUp) -> {
-                    if (caughtUp) {
-                        newcomers.remove(peer);
-                        checkSavedStateOf(peer, context);
-                    } else {
-                        newcomers.add(peer);
-                    }
-                }));
+        var unused = peers.ask(CatchUpState.QUESTION, peers.otherIds(), "", USUAL_WAIT, worker)
+                .thenAccept(answers -> answers.forEach((peer, state) -> answered(peer, state, context)));
+    }
+
+    private void answered(String peer, CatchUpState state, FeatureContext context) {
+        if (waiting && !clusterExists && state != CatchUpState.NEW) {
+            clusterExists = true;
+            mark(CLUSTER_EXISTS);
+        }
+        if (state == CatchUpState.COMPLETE) {
+            behind.remove(peer);
+            checkSavedStateOf(peer, context);
+        } else {
+            behind.add(peer);
+        }
     }
 
     private void checkSavedStateOf(String peer, FeatureContext context) {

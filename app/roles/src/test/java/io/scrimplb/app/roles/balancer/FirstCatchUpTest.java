@@ -16,6 +16,7 @@ import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TestCluster;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,7 +24,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A founder and two invited load balancers in simulated time, with one table on which protection depends. */
 class FirstCatchUpTest {
@@ -36,7 +41,7 @@ class FirstCatchUpTest {
     private final Map<Host, FeatureContext> contexts = new HashMap<>();
     private final Map<Host, MapStorage<Password>> passwords = new HashMap<>();
     private final Set<Host> withSecret = new HashSet<>();
-    private final SimulatedFleet fleet = new SimulatedFleet(1, 3, this::open);
+    private SimulatedFleet fleet = new SimulatedFleet(1, 3, this::open);
     private final Host founder = fleet.hosts.get(0);
     private final Host invited = fleet.hosts.get(1);
     private final Host alsoInvited = fleet.hosts.get(2);
@@ -56,6 +61,16 @@ class FirstCatchUpTest {
         } catch (StartException e) {
             throw new IllegalStateException(e);
         }
+        new FirstMeeting(
+                        "lb",
+                        process.state,
+                        catchUp::state,
+                        registry,
+                        control::change,
+                        process.peers,
+                        process.roster,
+                        process.worker())
+                .open(context);
         if (process.host.equals(founder)) {
             storage.merge(List.of(new Password("blog")));
         }
@@ -83,6 +98,7 @@ class FirstCatchUpTest {
 
     @Test
     void itIsClosedWhileATableIsMissingAndOpensSecondsAfterThePeerAnswersAgain() {
+        runFounderAndStopIt();
         fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
         founder.start();
         invited.start();
@@ -172,8 +188,109 @@ class FirstCatchUpTest {
         assertThat(both).allMatch(this::serves);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aNewcomerThatJoinsAWaitingLoadBalancerIsNoFounder(boolean firstIsInvited) {
+        Host first = fleet.hosts.get(1);
+        Host newcomer = fleet.hosts.get(2);
+        if (!firstIsInvited) {
+            withSecret.add(first);
+        }
+        fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
+        founder.start();
+        fleet.run(10_000);
+        first.start();
+        fleet.run(10_000);
+        founder.kill();
+        first.kill();
+        first.start();
+        fleet.run(10_000);
+
+        fleet.network.lose(message -> false);
+        startWithSecret(newcomer);
+        fleet.run(30_000);
+        assertThat(List.of(first, newcomer)).noneMatch(this::serves);
+        assertThat(problems(newcomer)).contains("not-caught-up and restart it");
+
+        founder.start();
+        fleet.run(10_000);
+        assertThat(fleet.hosts).allMatch(this::serves);
+    }
+
+    @Test
+    void aNewcomerDoesNotCatchUpWithOneThatStillLacksTheSettingsOfAnother() {
+        Host apart = fleet.hosts.get(1);
+        fleet.partition(List.of(apart));
+        founder.start();
+        startWithSecret(apart);
+        fleet.run(10_000);
+        fleet.network.lose(FirstCatchUpTest::isAboutPasswords);
+        fleet.repairNetwork();
+        fleet.run(10_000);
+        founder.kill();
+
+        fleet.network.lose(message -> false);
+        alsoInvited.start();
+        fleet.run(30_000);
+        assertThat(serves(alsoInvited)).isFalse();
+
+        founder.start();
+        fleet.run(10_000);
+        assertThat(serves(alsoInvited)).isTrue();
+        assertThat(passwords.get(alsoInvited).get("blog")).isPresent();
+    }
+
+    @Test
+    void anInvitationEndsTheWaitForAnEarlierCluster() throws Exception {
+        Path saved = Files.createDirectories(invited.disk().resolve(SavedStates.DIRECTORY));
+        Files.writeString(saved.resolve("first-meeting.json"), "");
+        founder.start();
+        fleet.run(10_000);
+
+        invited.start();
+        fleet.run(10_000);
+
+        assertThat(serves(invited)).isTrue();
+        assertThat(problems(invited)).isEmpty();
+    }
+
+    static IntStream seeds() {
+        // In this history, an old answer arrives after a newer one.
+        return IntStream.concat(SimulatedFleet.seeds(20), IntStream.of(2810));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void loadBalancersThatStartInAnyOrderAllServeOnceTheFaultsEnd(int seed) {
+        fleet = new SimulatedFleet(seed, 4, this::open);
+        fleet.check(() -> {
+            for (Host host : fleet.hosts) {
+                withSecret.add(host);
+                fleet.after(fleet.random.nextInt(20_000), host::start);
+            }
+            for (int fault = 0; fault < 12; fault++) {
+                fleet.injectFault(false);
+                fleet.run(fleet.random.nextInt(4_000));
+            }
+
+            fleet.repairNetwork();
+            fleet.run(60_000);
+
+            assertThat(fleet.hosts)
+                    .allMatch(host -> serves(host) && problems(host).isEmpty());
+        });
+    }
+
+    /** Only a load balancer that has run can have invited others. */
+    private void runFounderAndStopIt() {
+        founder.start();
+        fleet.run(10_000);
+        founder.kill();
+    }
+
     @Test
     void theClusterPortIsBlamedOnlyWhileNoLoadBalancerWithTheSettingsIsConnected() {
+        runFounderAndStopIt();
         invited.start();
         alsoInvited.start();
         fleet.run(10_000);
@@ -192,6 +309,7 @@ class FirstCatchUpTest {
 
     @Test
     void whatItFetchedFromAPeerBeforeThatPeerCaughtUpDoesNotCount() {
+        runFounderAndStopIt();
         invited.start();
         alsoInvited.start();
         fleet.run(2_000);

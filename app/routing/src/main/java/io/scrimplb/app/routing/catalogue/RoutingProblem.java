@@ -419,10 +419,11 @@ public enum RoutingProblem implements ProblemCode {
     FIRST_MEETING(error(
             "load balancer",
             "The load balancer {name} answers 503 for new routes",
-            "It has met its first other load balancer, and still lacks the settings with which that one protects"
-                    + " applications. It keeps asking, and serves the routes that it had before.",
-            "If this lasts, check that neither machine is overloaded, and that both have the same 'store' setting."
-                    + " To serve without those settings, restart {name} while the other one is stopped.")),
+            "It has met {peers} for the first time, and still lacks the settings with which applications are protected"
+                    + " there. It keeps asking, and serves only the definitions that it had before.",
+            "If this lasts, check that both run the same version with the same 'store' setting, and that neither machine"
+                    + " is overloaded. To serve without those settings, stop the other one, then delete {file} and"
+                    + " restart {name}.")),
     CLOSED_WITH_BALANCER(error(
             Subject.APPLICATION,
             "{name} answers 503 at {machine}",

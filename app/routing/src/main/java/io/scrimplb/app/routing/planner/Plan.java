@@ -66,10 +66,9 @@ public final class Plan {
         this.routes = decisions.routes();
         this.inheritance = decisions.inheritance();
         this.guards = decisions.guards();
-        // The cluster's own guard for such a route is still unknown, and must not be replaced.
-        this.guardChanges = guardChanges.stream()
-                .filter(guard -> !settings.isBeyondLimit(decisions.guards().resolved(guard.route())))
-                .toList();
+        this.guardChanges = settings.knownDefinitions()
+                .map(known -> onRoutesOf(known, guardChanges, decisions))
+                .orElse(guardChanges);
         this.findings = decisions.findings();
         listeners = new Listeners(settings, routes, findings);
         upstreams = new Upstreams(settings, listeners, findings);
@@ -99,7 +98,7 @@ public final class Plan {
         spec = listeners.toSpec(
                 specs,
                 name -> !settings.knowsProtection()
-                        || routes.routesOf(name).stream().anyMatch(settings::isBeyondLimit)
+                        || isUnknown(name)
                         || lacksGuards(name)
                         || lacksDefaults(name)
                         || admitsLostProxy(name));
@@ -110,6 +109,21 @@ public final class Plan {
         problems = findings.all();
         closedRoutes = new ClosedRoutes(decisions, settings.policy().claims().tls()).describe();
         outdated = routes.outdated(admission.accepted());
+    }
+
+    /** The cluster's own guards for the other routes are still unknown, and must not be replaced. */
+    private static List<Guard> onRoutesOf(KnownDefinitions known, List<Guard> changes, Planner.Decisions decisions) {
+        Set<Route> routes = known.routesAmong(decisions.admission().accepted());
+        return changes.stream()
+                .filter(guard -> routes.contains(decisions.guards().resolved(guard.route())))
+                .toList();
+    }
+
+    private boolean isUnknown(String name) {
+        return settings.knownDefinitions()
+                .flatMap(known -> application(name)
+                        .filter(application -> !application.members().stream().allMatch(known::has)))
+                .isPresent();
     }
 
     /** Maintenance stays with a route whose application is renamed. */
@@ -196,11 +210,6 @@ public final class Plan {
     /** Returns the problems, sorted by subject and without a date. */
     public List<Problem> problems() {
         return problems;
-    }
-
-    /** Returns the routes that an application has won. */
-    public Set<Route> servedRoutes() {
-        return Collections.unmodifiableSet(routes.served().keySet());
     }
 
     /** Returns the routes that answer 503 because of a guard. */

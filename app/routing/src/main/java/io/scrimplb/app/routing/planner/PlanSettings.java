@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Restriction;
-import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.platform.certificates.TlsMaterial;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -15,7 +14,7 @@ import java.util.Set;
  *     io.scrimplb.app.model.application.Branch#path}
  * @param unreachable the endpoints of absent members that did not accept a connection
  * @param knowsProtection false if this load balancer may lack access filters that its cluster has. All routes then answer 503
- * @param routeLimit if present, it may lack those filters for all other routes, which then answer 503
+ * @param knownDefinitions if present, it may lack those filters for all other definitions, which are then not served
  * @param knowsGuards false if saved guards are lost. Only the applications that restrict all requests are then served
  * @param missingDefaults see {@link DefaultsCheck#missing}. An application that lacks one answers its requests with 503
  * @param lostProxies see {@link DefaultsCheck#lostProxies}. An application that admits one of them answers 503
@@ -29,14 +28,9 @@ public record PlanSettings(
         Set<String> ownCluster,
         Set<InetSocketAddress> unreachable,
         boolean knowsProtection,
-        Optional<Set<Route>> routeLimit,
+        Optional<KnownDefinitions> knownDefinitions,
         boolean knowsGuards,
         List<Restriction> missingDefaults,
         List<String> lostProxies,
         long heapLimitBytes,
-        Set<String> unreadHosts) {
-
-    boolean isBeyondLimit(Route route) {
-        return routeLimit.filter(routes -> !routes.contains(route)).isPresent();
-    }
-}
+        Set<String> unreadHosts) {}

@@ -96,11 +96,13 @@ public final class Planner {
         limit.admitted().forEach(admission::judge);
         limit.report(findings);
 
-        var guards = new Guards(storedGuards, settings.policy(), admission.accepted());
+        List<Candidate> accepted = settings.knownDefinitions()
+                .map(known -> known.withoutRivals(admission.accepted()))
+                .orElseGet(admission::accepted);
+        var guards = new Guards(storedGuards, settings.policy(), accepted);
         List<Admission.Refusal> refusals = new ArrayList<>(admission.refused());
         Map<String, List<Candidate>> byName = new HashMap<>();
-        for (Candidate candidate :
-                admission.accepted().stream().sorted(Candidate.ORDER).toList()) {
+        for (Candidate candidate : accepted.stream().sorted(Candidate.ORDER).toList()) {
             if (guards.reserve(candidate)) {
                 guards.applyEndingsOf(candidate);
                 byName.computeIfAbsent(candidate.name(), name -> new ArrayList<>())

@@ -21,6 +21,7 @@ import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.planner.GuardCommand;
 import io.scrimplb.app.routing.planner.GuardTransfer;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
+import io.scrimplb.app.routing.planner.KnownDefinitions;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.MemberStatus;
@@ -127,8 +128,7 @@ public final class Registry {
 
     private long heapLimitBytes = Long.MAX_VALUE;
     private boolean caughtUp = true;
-    private Set<Route> lastServedRoutes = Set.of();
-    private Optional<Set<Route>> routeLimit = Optional.empty();
+    private Optional<KnownDefinitions> limit = Optional.empty();
     private boolean knowsGuards = true;
     private boolean accepting = true;
     private boolean viewed;
@@ -206,7 +206,6 @@ public final class Registry {
         Map<String, Set<String>> cached = next.cachedApplicationsOfAbsent();
         members.absent().forEach(known -> known.retainCached(cached.getOrDefault(known.handle(), Set.of())));
         unreachable.retainAll(next.addressesOf(definition -> definition.source().isAbsent()));
-        lastServedRoutes = next.servedRoutes();
         plan = next;
         return next;
     }
@@ -239,7 +238,7 @@ public final class Registry {
                 ownCluster,
                 Set.copyOf(unreachable),
                 caughtUp,
-                routeLimit,
+                limit,
                 knowsGuards,
                 defaults.missing(),
                 defaults.lostProxies(),
@@ -714,14 +713,14 @@ public final class Registry {
         return invalidateIf(true);
     }
 
-    /** Closes every route that the last plan did not serve, until {@link #endRouteLimit}. */
-    public boolean limitToServedRoutes() {
-        routeLimit = Optional.of(Set.copyOf(lastServedRoutes));
+    /** Serves no other definitions than these, until {@link #endLimit}. */
+    public boolean limitTo(KnownDefinitions known) {
+        limit = Optional.of(known);
         return invalidateIf(true);
     }
 
-    public boolean endRouteLimit() {
-        routeLimit = Optional.empty();
+    public boolean endLimit() {
+        limit = Optional.empty();
         return invalidateIf(true);
     }
 
